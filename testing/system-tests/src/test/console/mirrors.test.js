@@ -1,4 +1,5 @@
 // The page of mirrors, on a standby of another cluster. The tests share both clusters and run in order.
+import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { MARKUP, newPage, page, row, see, shoot } from "./browser.js";
 import { Cluster, eventually } from "./cluster.js";
@@ -25,6 +26,27 @@ test("a mirror shows the state and lag of its topics, and what it cannot copy", 
   await row(/^ordersoldcopying30$/).waitFor();
   await see("topic taken");
   await shoot("mirrors");
+});
+
+test("a running mirror's lag is unknown while it is paused or its source is down", async () => {
+  const publish = (count) => source.api("topics/orders/records", { records: Array.from({ length: count }, (_, i) => ({ partition: i % 3, value: "paid" })) });
+  const copied = (count) => eventually(async () => assert.equal((await standby.api("topics/orders/size")).records, count));
+  await publish(40);
+  await copied(41);
+  await row(/^ordersoldcopying30$/).waitFor();
+  await mirror("--pause");
+  await row(/^ordersoldpaused/).waitFor();
+  await publish(25);
+  await row(/^ordersoldpaused3unknown$/).waitFor();
+  await shoot("mirror-paused");
+  await mirror("--resume");
+  await copied(66);
+  await row(/^ordersoldcopying30$/).waitFor();
+  await source.kill();
+  await see(/^ordersoldretrying3unknown$/);
+  await shoot("mirror-source-down");
+  await source.start();
+  await row(/^ordersoldcopying30$/).waitFor();
 });
 
 test("a topic that the source re-creates is stopped, until it is promoted", async () => {

@@ -161,12 +161,11 @@ public final class Progress {
                         0, topic.isMirrored() ? topic.partitions().size() : 0)
                 .mapToObj(number -> partition(topic, number))
                 .toList();
-        // A paused or stopped partition does not fetch, so it cannot see the source grow.
+        // Only a partition that is copying fetches, and so sees the source grow.
         boolean unknown = all.stream()
                         .anyMatch(each -> each.getEndOffset() < 0
                                 || each.getSourceEndOffset() < 0
-                                || each.getState() == MirrorState.MIRROR_STATE_PAUSED
-                                || each.getState() == MirrorState.MIRROR_STATE_STOPPED)
+                                || each.getState() != MirrorState.MIRROR_STATE_COPYING)
                 || topic.mirror().orElseThrow().promotedEndOffsetSum().orElse(0) < 0;
         long lag = all.stream()
                 .mapToLong(each -> Math.max(0, each.getSourceEndOffset() - each.getEndOffset()))
