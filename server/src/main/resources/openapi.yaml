@@ -2223,9 +2223,15 @@ components:
         permission: {type: string, enum: [ALLOW, DENY]}
     Principal:
       type: object
-      required: [principal]
+      required: [principal, restricted]
       properties:
         principal: {type: string}
+        restricted:
+          description: >-
+            The resource types of which the caller may not describe every resource, or for `KEY` read every key. Listings
+            omit such resources without an error.
+          type: array
+          items: {type: string, enum: [TOPIC, GROUP, TRANSACTIONAL_ID, KEY, CLUSTER]}
     Name:
       type: object
       required: [name]

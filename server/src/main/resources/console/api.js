@@ -27,6 +27,9 @@ export class ApiError extends Error {
   }
 }
 
+/** The console's own node did not respond. */
+export class NoResponseError extends Error {}
+
 /** Whether an ACL refused the request. @param {unknown} error */
 export const isDenial = (error) => error instanceof ApiError && error.reason.endsWith("_AUTHORIZATION_FAILED");
 
@@ -91,7 +94,7 @@ export async function request(method, target, body, signal) {
     json = parse(await response.text());
   } catch (cause) {
     const outcome = method === "GET" ? "" : " The request may have been applied.";
-    throw new Error(`${location.host} is not responding.${outcome} If it is down, open another broker's console.`, { cause });
+    throw new NoResponseError(`${location.host} is not responding.${outcome} If it is down, open another broker's console.`, { cause });
   }
   if (!response.ok) throw new ApiError(json, response.status);
   return json;

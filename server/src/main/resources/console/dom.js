@@ -75,7 +75,9 @@ export class Alert {
   show(error, tone = "bad") {
     this.element.className = `notice ${tone}`;
     this.element.hidden = !error;
-    this.element.textContent = error instanceof Error ? error.message : String(error ?? "");
+    // Setting the same text would end a selection, and a screen reader would repeat it.
+    const text = error instanceof Error ? error.message : String(error ?? "");
+    if (text !== this.element.textContent) this.element.textContent = text;
   }
 }
 

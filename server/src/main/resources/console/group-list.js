@@ -1,6 +1,7 @@
 import { isDenial } from "./api.js";
-import { card, h, link } from "./dom.js";
+import { Alert, card, h, link } from "./dom.js";
 import { Table } from "./table.js";
+import { missingAcls } from "./user.js";
 
 const PAGE_GROUPS = 25;
 
@@ -26,9 +27,11 @@ export function showGroupList(page, { title, section, action, empty, columns, li
   const denied = new Set();
   /** @type {Table<Row>} */
   const table = new Table([["Name", (row) => link(section, row.group)], ...columns], "", PAGE_GROUPS);
+  table.caveat = () => missingAcls("TOPIC", "GROUP");
+  const incomplete = new Alert();
   const search = h("input", { type: "search", placeholder: "Filter by name", oninput: () => show() });
   function show() {
-    table.empty = groups.length ? "No name matches the filter." : empty;
+    table.empty = groups.length ? "No name matches the filter." : incomplete.element.hidden ? empty : "The other brokers have no groups.";
     const found = groups.filter((row) => row.group.toLowerCase().includes(search.value.toLowerCase()));
     table.show(found.map((row) => ({ ...row, ...details.get(row.group) })));
   }
@@ -45,13 +48,13 @@ export function showGroupList(page, { title, section, action, empty, columns, li
   }
 
   page.start(title, search, action);
-  page.add(card("", table.element));
+  page.add(incomplete.element, card("", table.element));
   page.poll(async () => {
     const listing = await list();
     groups = listing.groups;
+    incomplete.show(listing.error && "A broker is down, so some groups may be missing.");
     show();
     await Promise.all(table.visible.filter((row) => !denied.has(row.group)).map(load));
     show();
-    if (listing.error) throw new Error("A broker is down, so some groups may be missing.");
   });
 }

@@ -5,6 +5,7 @@ import { compact, duration, known } from "./format.js";
 import { stateBadge, totalLag } from "./groups.js";
 import { resetOffsets } from "./reset.js";
 import { Table } from "./table.js";
+import { missingAcls } from "./user.js";
 
 /** @import {Commit, Group, Member} from "./api.js" */
 
@@ -38,6 +39,7 @@ export function showGroup(page, name) {
     ],
     "The group has committed no offsets.",
   );
+  offsets.caveat = () => missingAcls("TOPIC");
   page.start(name, button("Reset offsets", () => latest && resetOffsets(latest)), button("Delete group", () => remove(name), "danger"));
   page.add(stats, div("columns", card("Lag", chart.element), card("Members", members.element)), card("Offsets", offsets.element));
   page.poll(async () => {

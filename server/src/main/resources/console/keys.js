@@ -5,6 +5,7 @@ import { bytes, count } from "./format.js";
 import { payload, preview, toBytes } from "./payload.js";
 import { printable } from "./protobuf.js";
 import { Table } from "./table.js";
+import { missingAcls } from "./user.js";
 
 /** @import {Page} from "./page.js" */
 /** @typedef {{key: string, value: string, create_revision: number, mod_revision: number, lease: number, lock: boolean}} Entry */
@@ -40,6 +41,7 @@ export function showKeys(page) {
     "No lock is held.",
     10,
   );
+  keys.caveat = locks.caveat = () => missingAcls("KEY");
   /** @param {string} key */
   const listAfter = (key) => ((startAfter = key), page.refresh());
   const prefix = h("input", { type: "search", placeholder: "Filter by prefix", oninput: () => listAfter("") });

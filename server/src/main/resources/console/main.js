@@ -1,6 +1,5 @@
 // Shows the page that the URL's fragment names.
-import { get } from "./api.js";
-import { button, fill, h } from "./dom.js";
+import { Alert, button, fill, h } from "./dom.js";
 import { showGroup } from "./group.js";
 import { showGroups } from "./groups.js";
 import { showKeys } from "./keys.js";
@@ -13,6 +12,9 @@ import { showSecurity } from "./security.js";
 import { showTopic } from "./topic.js";
 import { showTopics } from "./topics.js";
 import { showTransactions } from "./transactions.js";
+import { loadUser, user } from "./user.js";
+
+const USER_POLL_MS = 5000;
 
 /** @type {Map<string, [list: (page: Page) => void, item?: (page: Page, name: string, tab: string) => void]>} */
 const SECTIONS = new Map([
@@ -27,6 +29,7 @@ const SECTIONS = new Map([
 ]);
 
 let page = new Page();
+let shownPrincipal = "";
 
 function navigate() {
   page.close();
@@ -45,13 +48,19 @@ function navigate() {
     page.start("Page not found");
     page.alert.show(error);
   }
+  // On a page that polls nothing else, this also notices a dead node and an expired login.
+  page.poll(showUser, new Alert(), USER_POLL_MS);
 }
 
 async function showUser() {
-  const { principal } = await get(["principal"]);
-  const user = document.querySelector("#user");
-  if (user && principal !== "User:ANONYMOUS") {
-    fill(user, h("span", {}, principal.replace(/^User:/, "")), isLoggedIn() && button("Log out", logOut, "link"));
+  await loadUser();
+  const { principal } = user;
+  if (principal === shownPrincipal) return;
+  if (shownPrincipal) navigate(); // the page holds the previous user's data and denials
+  shownPrincipal = principal;
+  const element = document.querySelector("#user");
+  if (element && principal !== "User:ANONYMOUS") {
+    fill(element, h("span", {}, principal.replace(/^User:/, "")), isLoggedIn() && button("Log out", logOut, "link"));
   }
 }
 

@@ -6,6 +6,7 @@ import { health } from "./health.js";
 import { queueProblems } from "./queue-problems.js";
 import { reassignments } from "./reassignments.js";
 import { Table } from "./table.js";
+import { missingAcls } from "./user.js";
 
 /** @import {Broker, Cluster, Failure, ListedTopic, Voter} from "./api.js" */
 /** @import {Page} from "./page.js" */
@@ -18,6 +19,7 @@ const SILENT_MS = 5000;
 export function showOverview(page) {
   const id = muted("");
   const stats = div("stats");
+  const hidden = new Alert();
   /** @type {Table<Broker>} */
   const brokers = new Table(
     [
@@ -39,12 +41,13 @@ export function showOverview(page) {
     "",
   );
   page.start("Overview", id);
-  page.add(health(page), stats, queueProblems(page), reassignments(page), throughput(page));
+  page.add(hidden.element, health(page), stats, queueProblems(page), reassignments(page), throughput(page));
   page.add(div("columns", card("Brokers", brokers.element), card("Metadata quorum", voters.element)), disks(page));
   page.poll(async () => {
     /** @type {[Cluster, {topics: ListedTopic[]}]} */
     const [cluster, { topics }] = await Promise.all([get(["cluster"]), get(["topics"])]);
     id.textContent = `Cluster ${cluster.cluster_id}`;
+    hidden.show(missingAcls("TOPIC", "GROUP", "CLUSTER"), "muted");
     summarize(cluster, topics, stats);
     brokers.show(cluster.brokers);
     voters.empty = isLeaderless(cluster) ? "No controller responds. Most of them are down or unreachable." : "Seeing the quorum needs Describe on the cluster.";

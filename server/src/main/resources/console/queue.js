@@ -28,7 +28,7 @@ export function showQueue(page, name, actions) {
   const progress = new Progress("Dead letters");
   const routing = new Routing();
   /** @type {Table<[string, string]>} */
-  const configs = new Table([["Key", ([key]) => key, "key"], ["Value", ([, value]) => value]], "Seeing the configs needs DescribeConfigs on the topic and the group.");
+  const configs = new Table([["Key", ([key]) => key, "key"], ["Value", ([, value]) => value]], "");
   const edit = Object.assign(button("Edit queue", () => latest && editQueue(latest, report)), { disabled: true });
   /** @param {"pause" | "resume"} verb @param {string} done */
   const change = (verb, done) => request("POST", url(["queues", name, verb])).then(() => report(done), (error) => outcome.show(error));
@@ -66,8 +66,10 @@ export function showQueue(page, name, actions) {
     const queue = (latest = await get(["queues", name], { details: "true" }));
     const seesGroupConfigs = Object.keys(queue.configs).some((key) => key.startsWith("share."));
     progress.show(queue, queue.share_partitions, queue.configs["errors.deadletterqueue.topic.name"] ?? (seesGroupConfigs ? "" : undefined));
+    const denied = [!("retention.share.groups" in queue.configs) && "the topic", !seesGroupConfigs && "the group"].filter(Boolean).join(" and ");
+    configs.caveat = () => denied && `Seeing all configs needs DescribeConfigs on ${denied}.`;
     configs.show(Object.entries(queue.configs).sort());
-    routing.show(queue, queue.share_partitions);
+    routing.show(queue, queue.share_partitions, seesGroupConfigs);
     edit.disabled = false;
     pause.hidden = queue.paused;
     paused.hidden = resume.hidden = !queue.paused;

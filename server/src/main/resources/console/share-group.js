@@ -5,6 +5,7 @@ import { Alert, badge, button, card, div, fill, h, href, link, muted, stat } fro
 import { compact, count, duration, known, total } from "./format.js";
 import { redrive, retryFailed } from "./redrive.js";
 import { Table } from "./table.js";
+import { missingAcls } from "./user.js";
 
 /** @typedef {"locked" | "waiting" | "redelivered" | "dead_lettering" | "dead_lettered" | "dropped" | "lost" | "purged" | "skipped" | "unreadable"} Counter */
 /** @typedef {{topic: string, partition: number, start_offset: number, end_offset?: number, full: boolean, depth?: number, oldest_age_ms?: number} & Record<Counter, number>} SharePartition */
@@ -82,6 +83,7 @@ export class Progress {
   /** @param {string} deadLettersLabel */
   constructor(deadLettersLabel) {
     this.deadLettersLabel = deadLettersLabel;
+    this.#table.caveat = () => missingAcls("TOPIC");
   }
 
   /** @param {Summary} summary @param {SharePartition[]} partitions @param {string | undefined} deadLetterTopic */
@@ -117,14 +119,16 @@ function destination(topic) {
 export class Routing {
   #source = div("");
   #filter = h("pre");
+  #denied = muted("Seeing the filter, if there is one, needs DescribeConfigs on the group.");
   #skipped = div("");
   #shown = "";
-  element = Object.assign(card("Routing", div("stack", this.#source, this.#filter, this.#skipped)), { hidden: true });
+  element = Object.assign(card("Routing", div("stack", this.#source, this.#filter, this.#denied, this.#skipped)), { hidden: true });
 
-  /** @param {{source?: string, filter?: string}} group @param {SharePartition[]} partitions */
-  show({ source = "", filter = "" }, partitions) {
+  /** @param {{source?: string, filter?: string}} group @param {SharePartition[]} partitions @param {boolean} seesConfigs */
+  show({ source = "", filter = "" }, partitions, seesConfigs) {
     const skipped = sum(partitions, "skipped");
-    this.element.hidden = !source && !filter && skipped === 0;
+    this.#denied.hidden = seesConfigs;
+    this.element.hidden = seesConfigs && !source && !filter && skipped === 0;
     fill(this.#skipped, `Skipped records: ${count(skipped)}`).hidden = !filter && skipped === 0;
     // Replacing the text would clear a selection.
     const shown = JSON.stringify([source, filter]);
@@ -151,7 +155,7 @@ export function showShareGroup(page, name, actions) {
     const group = await get(["share-groups", name]);
     deadLetterTopic = group.dead_letter_topic ?? "";
     retry.hidden = deadLetterTopic !== "" || sum(group.partitions, "dead_lettering") === 0;
-    routing.show(group, group.partitions);
+    routing.show(group, group.partitions, group.dead_letter_topic !== undefined);
     progress.show(summarize(group), group.partitions, group.dead_letter_topic);
   };
 }

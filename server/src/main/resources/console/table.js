@@ -18,6 +18,8 @@ function labelled(label, cell) {
  */
 export class Table {
   element = h("div");
+  /** Says why rows may be missing, if they may. The table then does not claim to be empty. */
+  caveat = () => "";
   /** @type {T[]} */
   #rows = [];
   #page = 0;
@@ -39,10 +41,12 @@ export class Table {
     this.#rows = rows;
     const pages = Math.ceil(rows.length / this.pageSize);
     this.#page = Math.max(0, Math.min(page, pages - 1));
-    const shown = JSON.stringify([this.visible, rows.length, this.#page, this.empty]);
+    const caveat = this.caveat();
+    const shown = JSON.stringify([this.visible, rows.length, this.#page, this.empty, caveat]);
     if (shown !== this.#shown) {
       this.#shown = shown;
-      fill(this.element, rows.length ? this.#table() : h("p", { className: "empty" }, this.empty));
+      const note = caveat !== "" && h("p", { className: "notice muted caveat" }, caveat);
+      fill(this.element, note, rows.length ? this.#table() : !note && h("p", { className: "empty" }, this.empty));
       if (pages > 1) this.element.append(this.#pager(pages));
     }
     return this.element;

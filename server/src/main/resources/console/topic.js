@@ -1,12 +1,13 @@
 import { get, request, url } from "./api.js";
 import { showConfigs } from "./configs.js";
-import { button, card, confirmByName, h, href, link, muted } from "./dom.js";
+import { button, card, confirmByName, h, href, link } from "./dom.js";
 import { known } from "./format.js";
 import { showPartitions } from "./partitions.js";
 import { publish } from "./record.js";
 import { showRecords } from "./records.js";
 import { showSchemas } from "./schemas.js";
 import { Table } from "./table.js";
+import { missingAcls } from "./user.js";
 
 /** @import {Page} from "./page.js" */
 
@@ -39,12 +40,11 @@ function showConsumers(page, name) {
     ],
     "No group reads this topic.",
   );
-  const incomplete = Object.assign(muted("The list may be incomplete: a broker is down, or the cluster has over 1,000 groups."), { hidden: true });
-  page.add(card("", table.element, incomplete));
+  page.add(card("", table.element));
   page.poll(
     async () => {
       const { groups, complete } = await get(["topics", name, "consumers"]);
-      incomplete.hidden = complete;
+      table.caveat = () => (complete ? missingAcls("GROUP") : "The list may be incomplete: a broker is down, or the cluster has over 1,000 groups.");
       table.show(groups);
     },
     page.alert,

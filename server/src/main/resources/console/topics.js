@@ -2,6 +2,7 @@ import { get, request, url } from "./api.js";
 import { Alert, badge, button, card, dialog, div, field, h, href, link } from "./dom.js";
 import { bytes, count } from "./format.js";
 import { Table } from "./table.js";
+import { missingAcls } from "./user.js";
 
 /** @import {ListedTopic} from "./api.js" */
 /** @typedef {{name: string, records: number, size_bytes: number, remote_size_bytes?: number, complete: boolean}} TopicSize */
@@ -36,6 +37,7 @@ export function showTopics(page) {
     ],
     "",
   );
+  table.caveat = () => missingAcls("TOPIC", "CLUSTER");
   const search = h("input", { type: "search", placeholder: "Filter by name", oninput: () => show() });
   function show() {
     table.empty = topics.length ? "No topic matches the filter." : "There are no topics yet. Create one to start.";

@@ -2,6 +2,7 @@ import { get, getPartial, request, url } from "./api.js";
 import { Alert, badge, button, card, dialog, div, fill, h, link, muted } from "./dom.js";
 import { duration, time } from "./format.js";
 import { Table } from "./table.js";
+import { missingAcls } from "./user.js";
 
 /** @import {Page} from "./page.js" */
 /** @typedef {{producer: {transactional_id: string}, coordinator_id: number, state: string, timeout_ms: number, start_time_ms: number, duration_ms: number, topics: {topic: string, partitions: number[]}[], groups: string[]}} Transaction */
@@ -21,15 +22,19 @@ export function showTransactions(page) {
       ["Timeout", (row) => duration(row.timeoutMs), "number"],
       ["Coordinator", (row) => `broker ${row.coordinator}`, "number"],
     ],
-    "No transaction is open.",
+    "",
   );
+  table.caveat = () => missingAcls("TRANSACTIONAL_ID");
+  const incomplete = new Alert();
   const more = Object.assign(muted("Only the first 1,000 ids are shown; flotilla transactions list prints all."), { hidden: true });
   page.start("Open transactions");
-  page.add(muted("Consumers with read_committed wait at the oldest open transaction of each partition."), card("", table.element, more));
+  page.add(incomplete.element, muted("Consumers with read_committed wait at the oldest open transaction of each partition."), card("", table.element, more));
   page.poll(async () => {
     /** @type {{transactions: Transaction[], more: boolean, error?: object}} */
     const listing = await getPartial(["transactional-ids"], "transactions", { duration_filter_ms: "0" });
     more.hidden = !listing.more;
+    incomplete.show(listing.error && "A broker is down, so some transactions may be missing.");
+    table.empty = listing.error ? "The other brokers have no open transaction." : "No transaction is open.";
     table.show(
       listing.transactions
         .sort((a, b) => b.duration_ms - a.duration_ms)
@@ -42,7 +47,6 @@ export function showTransactions(page) {
           coordinator,
         })),
     );
-    if (listing.error) throw new Error("A broker is down, so some transactions may be missing.");
   });
 }
 
@@ -54,6 +58,7 @@ async function inspect(page, id) {
   dialog(id, [alert.element, details, warning], {
     label: "Abort transaction",
     className: "danger",
+    done: `Aborted the transaction of ${id}.`,
     async submit() {
       const { aborted } = await request("POST", url(["transactional-ids", id, "abort"]));
       page.refresh();
@@ -70,6 +75,7 @@ async function inspect(page, id) {
         div("", "Writes to ", link("topics", topic), partitions.length === 1 ? ", partition " : ", partitions ", partitions.join(", ")),
       ),
       ...groups.map((group) => div("", "Commits offsets of ", link("groups", group))),
+      muted(missingAcls("TOPIC", "GROUP")),
     );
   } catch (error) {
     alert.show(error);

@@ -108,8 +108,111 @@ test("a token outlasts a reload and serves a tail, and an expired one brings bac
   await see("Your login has expired");
   await field("Token").fill(`Bearer ${token(MARKUP)}`);
   await click("Log in");
-  await see("There are no topics yet");
+  await see("needs Describe on all topics");
+  await seeRows(0);
   await page.locator("#user").getByText(MARKUP).waitFor();
+});
+
+test("a token that expires interrupts neither a tail nor a form", async () => {
+  await asAdmin("topics", { name: "live", partitions: 1 });
+  await logIn(token("CN=admin", 15), "topics/live/records");
+  await click("Tail");
+  await see("Tailing");
+  await click("Publish record");
+  await field("Value").fill("typed before");
+  await see("Your login has expired");
+  await asAdmin("topics/live/records", { records: [{ value: "sent meanwhile" }] });
+  const form = page.getByRole("dialog", { name: "Log in" });
+  for (const [pasted, problem] of [[token("CN=admin", -60), /Login failed.*Expired/], ["two words", "A token has no spaces"]]) {
+    await field("Token").fill(pasted);
+    await click("Log in");
+    await form.getByText(problem).waitFor();
+  }
+  await field("Token").fill(token("CN=admin"));
+  await click("Log in");
+  await form.waitFor({ state: "detached" });
+  await click("Publish");
+  await row("typed before").waitFor();
+  await row("sent meanwhile").waitFor();
+  assert.equal(await rows().count(), 2);
+  await asAdmin("topics/live", undefined, "DELETE");
+});
+
+test("after a token expires, another user sees nothing of the previous one's page", async () => {
+  await logIn(token("viewer", 10), "groups/billing");
+  await row("visible").waitFor();
+  await see("Your login has expired");
+  await field("Token").fill(token("nobody"));
+  await click("Log in");
+  await see("GROUP_AUTHORIZATION_FAILED");
+  await seeRows(0);
+});
+
+test("the manual's viewer is told which ACL hides transactions and a filter", async () => {
+  await allow("manual", "--operation=Describe", "--cluster", "--topic=*", "--group=*");
+  await allow("manual", "--operation=Read", "--operation=DescribeConfigs", "--topic=*");
+  await asAdmin("queues", { name: "eu-orders", partitions: 1, source: "visible", filter: "region = 'eu'" });
+  await logIn(token("manual"), "transactions");
+  await see("needs Describe on all transactional ids");
+  assert.doesNotMatch(await page.locator("main").innerText(), /No transaction is open/);
+  await shoot("viewer-transactions");
+  for (const group of ["workers", "eu-orders"]) {
+    await open(`queues/${group}`);
+    await page.getByRole("heading", { name: group }).waitFor();
+    await see("Seeing the filter, if there is one, needs DescribeConfigs on the group");
+  }
+  await see("Seeing all configs needs DescribeConfigs on the group.");
+  await shoot("viewer-queue");
+  await open("topics");
+  await row("hidden").waitFor();
+  assert.doesNotMatch(await page.locator("main").innerText(), /ACLs may hide/);
+  await open("transactions");
+  await allow("manual", "--operation=Describe", "--transactional-id=*");
+  await row("payments-1").waitFor();
+  await page.getByText("ACLs may hide").waitFor({ state: "hidden" });
+  await logIn(token("viewer"), "queues/eu-orders");
+  await see("region = 'eu'");
+  assert.doesNotMatch(await page.locator("main").innerText(), /needs DescribeConfigs/);
+  await asAdmin("queues/eu-orders", undefined, "DELETE");
+});
+
+test("each list that ACLs shorten names the missing ACL", async () => {
+  await allow("team", "--operation=Describe", "--group=billing", "--group=workers", "--transactional-id=payments-1", "--topic=other");
+  await logIn(token("team"));
+  const missing = {
+    "": "Describe on all topics, Describe on all groups, and Describe on the cluster",
+    topics: "Describe on all topics and Describe on the cluster",
+    groups: "Describe on all topics and Describe on all groups",
+    "groups/billing": "Describe on all topics",
+    queues: "Describe on all topics and Describe on all groups",
+    "queues/workers": "Describe on all topics",
+    transactions: "Describe on all transactional ids",
+  };
+  for (const [path, acls] of Object.entries(missing)) {
+    await open(path);
+    await see(`needs ${acls}.`);
+    assert.doesNotMatch(await page.locator("main").innerText(), /There are no|has committed no|has read no/, path);
+    await shoot(`team-${path.replace("/", "-")}`);
+  }
+  await click("payments-1");
+  await page.locator("dialog").getByText("needs Describe on all topics and Describe on all groups.").waitFor();
+  await logIn(token("alice"), "topics/visible/consumers");
+  await see("needs Describe on all groups.");
+  assert.doesNotMatch(await page.locator("main").innerText(), /No group reads/);
+  await logIn(token("viewer"), "keys");
+  await row("/config/rate").waitFor();
+  await page.locator(".card", { hasText: "Locks and elections" }).getByText("needs Read on all keys.").waitFor();
+  assert.doesNotMatch(await page.locator("main").innerText(), /No lock is held/);
+});
+
+test("a user who may describe the cluster and one group sees every group, and the lag of that one", async () => {
+  await allow("auditor", "--operation=Describe", "--cluster", "--group=audit", "--topic=*");
+  await asAdmin("groups/audit/offsets", { topic: "visible", offsets: { 0: 0 } });
+  const { records } = await asAdmin("topics/visible/records", undefined, "GET");
+  await logIn(token("auditor"), "groups");
+  await row(new RegExp(`^auditempty0${records.length}$`)).waitFor();
+  await row(/^billingemptyunknownunknown$/).waitFor();
+  await see("needs Describe on all groups.");
 });
 
 test("a page that is left open causes no more audit lines", async () => {
@@ -131,12 +234,12 @@ test("a page that is left open causes no more audit lines", async () => {
   assert.deepEqual(later, []);
 });
 
-test("a user without rights gets an empty list or the missing right on each page", async () => {
+test("a user without rights is told the missing right on each page", async () => {
   await logIn(token("nobody"));
   const texts = {
-    queues: "There are no queues yet",
+    queues: "needs Describe on all topics and Describe on all groups",
     "queues/workers": "GROUP_AUTHORIZATION_FAILED",
-    transactions: "No transaction is open",
+    transactions: "needs Describe on all transactional ids",
     keys: "KEY_AUTHORIZATION_FAILED",
     "topics/visible/consumers": "TOPIC_AUTHORIZATION_FAILED",
     security: "CLUSTER_AUTHORIZATION_FAILED",

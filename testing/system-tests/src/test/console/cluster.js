@@ -80,6 +80,14 @@ export class Cluster {
     return this.script("stop-cluster.sh", "--dir", this.dir, "--kill", ...args);
   }
 
+  /** @param {number} node */
+  async pid(node) {
+    const lookUp = ["-c", `. "$0"; node_pid ${node}`, join(ROOT, "scripts/lib.sh")];
+    const { stdout } = await promisify(execFile)("bash", lookUp, { env: { ...env, FLOTILLA_CLUSTER: this.dir } });
+    if (!Number(stdout)) throw new Error(`node ${node} is not running`);
+    return Number(stdout);
+  }
+
   /** Runs a program until the cluster is closed. @param {string} program @param {string[]} args */
   spawn(program, ...args) {
     const child = spawn(program, args, { stdio: "ignore", env });

@@ -8,13 +8,16 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /** Looks up topics, including those created through another broker a moment ago. Thread-safe; never blocks. */
 public final class TopicResolver {
@@ -119,6 +122,15 @@ public final class TopicResolver {
             lastCatchUpFailed = revision < 0;
             return awaitRevision.apply(Math.max(1, revision), caller);
         });
+    }
+
+    /** The partitions of a topic that have no leader, as this broker knows it. Checks no ACL. */
+    public List<Integer> offlinePartitions(String name) {
+        return image.get().topics().named(name).stream()
+                .flatMap(topic -> IntStream.range(0, topic.partitions().size())
+                        .filter(index -> topic.partitions().get(index).leader() == PartitionState.NO_LEADER)
+                        .boxed())
+                .toList();
     }
 
     /** Throws if the caller may not use the topic. */

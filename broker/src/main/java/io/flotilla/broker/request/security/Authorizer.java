@@ -15,6 +15,7 @@ import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.AclsImage;
 import io.flotilla.model.security.Resource;
+import io.flotilla.model.security.ResourcePattern;
 import io.flotilla.model.time.SystemClock;
 import java.util.List;
 import java.util.Locale;
@@ -247,12 +248,20 @@ public final class Authorizer implements KvAuthorizer {
                 || metadata.get().stream()
                         .flatMap(image -> image.security().acls().stream())
                         .filter(acl -> acl.pattern().type() == type && principals.contains(acl.principal()))
-                        .anyMatch(acl -> allows(
-                                caller,
-                                operation,
-                                new Resource(
-                                        type,
-                                        acl.pattern().name() + (acl.pattern().prefixed() ? ANY_SUFFIX : ""))));
+                        .anyMatch(acl -> allows(caller, operation, exampleOf(acl.pattern())));
+    }
+
+    /** Whether the operation is allowed on every resource of a type, whatever its name. Visits every ACL. */
+    public boolean allowsAll(CallContext caller, AclOperation operation, Resource.Type type) {
+        // Only an ACL can make a name differ from one that no ACL names.
+        return allows(caller, operation, new Resource(type, ANY_SUFFIX))
+                && versionFor(caller.principal()).acls().stream()
+                        .filter(acl -> acl.pattern().type() == type && (!acl.allow() || allowsWithoutAcls()))
+                        .allMatch(acl -> allows(caller, operation, exampleOf(acl.pattern())));
+    }
+
+    private static Resource exampleOf(ResourcePattern pattern) {
+        return new Resource(pattern.type(), pattern.name() + (pattern.prefixed() ? ANY_SUFFIX : ""));
     }
 
     /** As {@link #check}, but throws a FlotillaException. */

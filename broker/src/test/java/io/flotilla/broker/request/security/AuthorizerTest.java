@@ -145,6 +145,31 @@ class AuthorizerTest {
         assertThat(authorizer.checkProducer(ALICE)).isEmpty();
     }
 
+    @Test
+    void onlyTheWildcardWithoutADenialAllowsAllResources() {
+        add(prefix("o"), "User:alice", "*", READ, true);
+        assertThat(authorizer.allowsAll(ALICE, DESCRIBE, Resource.Type.TOPIC)).isFalse();
+
+        add(topic("*"), "User:*", "*", READ, true);
+        add(prefix("pay"), "User:bob", "*", DESCRIBE, false);
+        add(topic("orders"), "User:alice", "*", WRITE, false);
+
+        assertThat(authorizer.allowsAll(ALICE, DESCRIBE, Resource.Type.TOPIC)).isTrue();
+        assertThat(authorizer.allowsAll(ALICE, DESCRIBE, Resource.Type.GROUP)).isFalse();
+        assertThat(authorizer.allowsAll(BOB, DESCRIBE, Resource.Type.TOPIC)).isFalse();
+    }
+
+    @Test
+    void withAllowEveryoneIfNoAclFoundTheAclOfAnotherUserHidesAResource() {
+        Authorizer open = node.authorizer(true);
+        assertThat(open.allowsAll(ALICE, DESCRIBE, Resource.Type.TOPIC)).isTrue();
+
+        add(prefix("pay"), "User:bob", "*", READ, true);
+
+        assertThat(open.allowsAll(ALICE, DESCRIBE, Resource.Type.TOPIC)).isFalse();
+        assertThat(open.allowsAll(BOB, DESCRIBE, Resource.Type.TOPIC)).isTrue();
+    }
+
     private void add(ResourcePattern pattern, String principal, String host, AclOperation operation, boolean allow) {
         node.apply(new AclSet(new Acl(pattern, principal, host, operation, allow), true));
     }

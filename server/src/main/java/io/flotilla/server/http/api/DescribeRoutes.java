@@ -43,6 +43,13 @@ final class DescribeRoutes {
     /** A name that no topic can have; a request without names would describe all topics. */
     static final List<String> NO_TOPICS = List.of(".");
 
+    private static final List<Resource.Type> LISTED_TYPES = List.of(
+            Resource.Type.TOPIC,
+            Resource.Type.GROUP,
+            Resource.Type.TRANSACTIONAL_ID,
+            Resource.Type.KEY,
+            Resource.Type.CLUSTER);
+
     private DescribeRoutes() {}
 
     static void topics(ApiCall call) {
@@ -211,8 +218,25 @@ final class DescribeRoutes {
     }
 
     static void principal(ApiCall call) {
-        call.respond(json -> json.writeStringField(
-                "principal", Authorizer.principal(call.caller().principal())));
+        call.execute(() -> call.respond(json -> {
+            json.writeStringField(
+                    "principal", Authorizer.principal(call.caller().principal()));
+            json.writeArrayFieldStart("restricted");
+            for (Resource.Type type : LISTED_TYPES) {
+                if (!seesAll(call, type)) {
+                    json.writeString(type.name());
+                }
+            }
+            json.writeEndArray();
+        }));
+    }
+
+    /** Depends only on the ACLs, so it does not reveal whether a hidden resource exists. */
+    private static boolean seesAll(ApiCall call, Resource.Type type) {
+        AclOperation operation = type == Resource.Type.KEY ? AclOperation.READ : AclOperation.DESCRIBE;
+        return type == Resource.Type.CLUSTER
+                ? call.allows(operation, Resource.CLUSTER)
+                : call.exchange().security().authorizer().allowsAll(call.caller(), operation, type);
     }
 
     static void users(ApiCall call) {

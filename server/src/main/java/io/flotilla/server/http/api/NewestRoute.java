@@ -68,7 +68,7 @@ final class NewestRoute {
     private void onTimeout() {
         Result result = progress;
         if (result == null) {
-            call.exchange().fail(new HttpException(ReadRoute.timedOut()));
+            call.exchange().fail(new HttpException(ReadRoute.timedOut(call)));
         } else {
             call.execute(() -> respond(result.selection(), result.end()));
         }

@@ -21,7 +21,7 @@ record OffsetsRoute(ApiCall call) implements ResponseSink<ReadResponse> {
         ReadRequest.Builder request = ReadRoute.request(call, false).setMaxRecords(1);
         ReadRoute.withTopic(call, request, topic -> {
             ReadRoute.open(call, request, null, new OffsetsRoute(call));
-            call.exchange().every(TIMEOUT_MS, () -> call.exchange().fail(new HttpException(ReadRoute.timedOut())));
+            call.exchange().every(TIMEOUT_MS, () -> call.exchange().fail(new HttpException(ReadRoute.timedOut(call))));
         });
     }
 

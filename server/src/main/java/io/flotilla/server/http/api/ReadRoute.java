@@ -18,6 +18,7 @@ import io.flotilla.server.http.Exchange;
 import io.flotilla.server.http.HttpException;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -84,7 +85,7 @@ final class ReadRoute {
                         call.parameters().containsKey("contains") ? request.clearMaxRecords() : request,
                         end == null ? null : end.offsets(),
                         sink);
-                exchange.every(PAGE_TIMEOUT_MS + registryWaitMs(request), () -> sink.fail(timedOut()));
+                exchange.every(PAGE_TIMEOUT_MS + registryWaitMs(request), () -> sink.fail(timedOut(call)));
             }
         });
     }
@@ -123,10 +124,23 @@ final class ReadRoute {
         return request.getDecode() || !request.getFilter().isEmpty() ? RecordDecoder.REGISTRY_WAIT_MS : 0;
     }
 
-    static FlotillaError timedOut() {
-        return FlotillaError.notApplied(
-                ErrorCode.REQUEST_TIMED_OUT,
-                "a partition could not be read in time; retry, or check the leaders with GET /v1/topics/{topic}");
+    /** For a read that was authorized. Names an offline partition that the read needs, if there is one. */
+    static FlotillaError timedOut(ApiCall call) {
+        String topic = call.resource();
+        OptionalLong only = call.number("partition", 0, Integer.MAX_VALUE);
+        List<Integer> offline = call.backend().topics().offlinePartitions(topic).stream()
+                .filter(partition -> only.orElse(partition) == partition)
+                .toList();
+        String message;
+        if (offline.isEmpty()) {
+            message = (only.isPresent() ? "partition " + topic + "-" + only.getAsLong() : "topic '" + topic + "'")
+                    + " could not be read in time; retry, or check the leaders with GET /v1/topics/" + topic;
+        } else {
+            message = "partition " + topic + "-" + offline.getFirst()
+                    + (offline.size() == 1 ? " is" : " and " + (offline.size() - 1) + " more are")
+                    + " offline; start the brokers that have the replicas, or read a partition that is online";
+        }
+        return FlotillaError.notApplied(ErrorCode.REQUEST_TIMED_OUT, message);
     }
 
     static ReadRequest.Builder request(ApiCall call, boolean tail) {

@@ -65,7 +65,7 @@ final class RecordTail implements ResponseSink<ReadResponse> {
     /** Sends a keep-alive comment if the stream is idle, or times out a read that has had no response yet. */
     synchronized void keepAlive() {
         if (!started) {
-            fail(ReadRoute.timedOut());
+            fail(ReadRoute.timedOut(call));
         } else if (exchange.isDrained()) {
             exchange.send(ByteString.copyFromUtf8(": keep-alive\n\n"));
         }
