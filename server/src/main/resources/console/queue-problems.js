@@ -1,4 +1,4 @@
-import { ApiError, get, getPartial, isDenial } from "./api.js";
+import { ApiError, get, getPartial, isDenial, NoResponseError } from "./api.js";
 import { Alert, card, fill, h, link } from "./dom.js";
 import { count, plural } from "./format.js";
 import { sum, warningKind } from "./share-group.js";
@@ -26,6 +26,7 @@ async function check(group, previous) {
 /** There are none below their feature level. @returns {Promise<{groups: {group: string}[], error?: object}>} */
 const listGroups = () =>
   getPartial(["share-groups"], "groups").catch((error) => {
+    if (error instanceof NoResponseError) throw error;
     if (error instanceof ApiError && error.reason === "UNSUPPORTED_VERSION") return { groups: [] };
     return { groups: [], error };
   });
@@ -68,6 +69,7 @@ export function queueProblems(page) {
       try {
         checks.set(group, await check(group, checks.get(group)));
       } catch (error) {
+        if (error instanceof NoResponseError) throw error;
         checks.delete(group);
         if (isDenial(error)) denied.add(group);
       }

@@ -115,6 +115,7 @@ test("every screen marks its figures when the console's node dies", async () => 
   }
   await shoot("stale-overview");
   assert.equal(await page.getByText("is not responding").count(), 1);
+  assert.doesNotMatch(await text(), /None found/);
 });
 
 test("a read of a topic names its offline partition, and the others can be read", async () => {
