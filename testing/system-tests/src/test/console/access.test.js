@@ -286,7 +286,7 @@ test("a user who may only look is refused each action", async () => {
   await field("Type the group's name to confirm").fill("billing");
   await refused("Delete", "GROUP");
   await open("queues/workers");
-  await see("Failed records are dropped");
+  await see("The group has no dead-letter topic");
   await click("Redrive dead letters");
   await field("Dead-letter topic").fill("hidden");
   await refused("Preview", "GROUP");
