@@ -155,30 +155,48 @@ class KeyValue(_message.Message):
     def __init__(self, key: _Optional[str] = ..., value: _Optional[bytes] = ..., create_revision: _Optional[int] = ..., mod_revision: _Optional[int] = ..., lease: _Optional[int] = ..., lock: bool = ...) -> None: ...
 
 class ListRequest(_message.Message):
-    __slots__ = ["keys_only", "limit", "locks_only", "prefix", "revision", "start_after"]
+    __slots__ = ["holders", "keys_only", "limit", "locks_only", "prefix", "revision", "start_after"]
+    HOLDERS_FIELD_NUMBER: _ClassVar[int]
     KEYS_ONLY_FIELD_NUMBER: _ClassVar[int]
     LIMIT_FIELD_NUMBER: _ClassVar[int]
     LOCKS_ONLY_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     REVISION_FIELD_NUMBER: _ClassVar[int]
     START_AFTER_FIELD_NUMBER: _ClassVar[int]
+    holders: bool
     keys_only: bool
     limit: int
     locks_only: bool
     prefix: str
     revision: int
     start_after: str
-    def __init__(self, prefix: _Optional[str] = ..., start_after: _Optional[str] = ..., revision: _Optional[int] = ..., limit: _Optional[int] = ..., keys_only: bool = ..., locks_only: bool = ...) -> None: ...
+    def __init__(self, prefix: _Optional[str] = ..., start_after: _Optional[str] = ..., revision: _Optional[int] = ..., limit: _Optional[int] = ..., keys_only: bool = ..., locks_only: bool = ..., holders: bool = ...) -> None: ...
 
 class ListResponse(_message.Message):
-    __slots__ = ["entries", "more", "revision"]
+    __slots__ = ["entries", "holders", "more", "revision"]
     ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    HOLDERS_FIELD_NUMBER: _ClassVar[int]
     MORE_FIELD_NUMBER: _ClassVar[int]
     REVISION_FIELD_NUMBER: _ClassVar[int]
     entries: _containers.RepeatedCompositeFieldContainer[KeyValue]
+    holders: _containers.RepeatedCompositeFieldContainer[LockHolder]
     more: bool
     revision: int
-    def __init__(self, entries: _Optional[_Iterable[_Union[KeyValue, _Mapping]]] = ..., revision: _Optional[int] = ..., more: bool = ...) -> None: ...
+    def __init__(self, entries: _Optional[_Iterable[_Union[KeyValue, _Mapping]]] = ..., revision: _Optional[int] = ..., more: bool = ..., holders: _Optional[_Iterable[_Union[LockHolder, _Mapping]]] = ...) -> None: ...
+
+class LockHolder(_message.Message):
+    __slots__ = ["acquired_time_ms", "client_id", "host", "key", "principal"]
+    ACQUIRED_TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
+    HOST_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    PRINCIPAL_FIELD_NUMBER: _ClassVar[int]
+    acquired_time_ms: int
+    client_id: str
+    host: str
+    key: str
+    principal: str
+    def __init__(self, key: _Optional[str] = ..., principal: _Optional[str] = ..., host: _Optional[str] = ..., client_id: _Optional[str] = ..., acquired_time_ms: _Optional[int] = ...) -> None: ...
 
 class LockRequest(_message.Message):
     __slots__ = ["lease", "name", "request_id", "value", "wait_ms"]

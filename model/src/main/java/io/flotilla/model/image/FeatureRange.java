@@ -206,6 +206,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: a schema can have properties, or a defect for which earlier brokers cannot parse it. */
     public static final int SCHEMA_METADATA = 18;
 
+    /** The key-value store logs the client of a lease, and the time at which a lock is granted. */
+    public static final int LOCK_HOLDERS = 18;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

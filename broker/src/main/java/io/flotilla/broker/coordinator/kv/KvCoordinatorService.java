@@ -15,7 +15,6 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
-import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.proto.internal.v1.KvRequest;
@@ -60,7 +59,7 @@ public final class KvCoordinatorService implements Coordinator {
                         ports.clock(),
                         expiredLeases,
                         this::onDeadlineChanged,
-                        () -> ports.locator().featureLevel() >= FeatureRange.QUEUES),
+                        () -> ports.locator().featureLevel()),
                 change -> change.before().mirrors().size()
                         < change.after().mirrors().size());
     }
@@ -149,7 +148,8 @@ public final class KvCoordinatorService implements Coordinator {
                             settings.get().waitingMax()
                                     + " watches and lock requests are waiting, which is the limit; retry later"));
                 }
-                result = configured(state).handle(request, caller, nowNanos);
+                result = configured(state)
+                        .handle(request, caller, nowNanos, ports.clock().wallMs());
             } catch (FlotillaException e) {
                 return CoordinatorResult.rejected(e.error());
             }

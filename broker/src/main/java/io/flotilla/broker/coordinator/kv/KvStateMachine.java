@@ -15,7 +15,7 @@ import io.flotilla.model.time.Clock;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,9 +44,9 @@ final class KvStateMachine implements CoordinatorStateMachine {
             Clock clock,
             LongAdder expiredLeases,
             Runnable onDeadlineChanged,
-            BooleanSupplier storesDigests) {
+            IntSupplier featureLevel) {
         this.waiting = new WaitingRequests(settings.waitingMax());
-        this.core = new KvCore(settings, waiting::onKey, storesDigests);
+        this.core = new KvCore(settings, waiting::onKey, featureLevel);
         this.log = log;
         this.clock = clock;
         this.expiredLeases = expiredLeases;
@@ -96,7 +96,7 @@ final class KvStateMachine implements CoordinatorStateMachine {
         long nowNanos = clock.nanos();
         waiting.expire(nowNanos, core.describe().getRevision());
         int expired = 0;
-        while (expired < EXPIRIES_PER_TICK_MAX && core.expireLease(nowNanos)) {
+        while (expired < EXPIRIES_PER_TICK_MAX && core.expireLease(nowNanos, clock.wallMs())) {
             expired++;
         }
         int count = expired;

@@ -9,6 +9,7 @@ import io.flotilla.proto.v1.KeyCondition;
 import io.flotilla.proto.v1.KeyOperation;
 import io.flotilla.proto.v1.KeyValue;
 import io.flotilla.proto.v1.ListRequest;
+import io.flotilla.proto.v1.LockHolder;
 import io.flotilla.proto.v1.PutRequest;
 import io.flotilla.proto.v1.TxnRequest;
 import io.flotilla.server.http.HttpException;
@@ -51,6 +52,7 @@ final class KvRoutes {
                 .setStartAfter(call.parameters().getOrDefault("start_after", ""))
                 .setRevision(call.number("revision", 0, Long.MAX_VALUE).orElse(0))
                 .setLocksOnly(locksOnly.equals("true"))
+                .setHolders(locksOnly.equals("true"))
                 .setLimit((int) call.number("limit", 1, 1_000).orElse(0));
         call.thenCharged(
                 call.backend().kv().list(request.build(), call.caller()),
@@ -62,6 +64,9 @@ final class KvRoutes {
                         json.writeEndObject();
                     }
                     json.writeEndArray();
+                    if (request.getHolders()) {
+                        writeHolders(json, page.getHoldersList());
+                    }
                     json.writeNumberField("revision", page.getRevision());
                     json.writeBooleanField("more", page.getMore());
                 }));
@@ -119,6 +124,20 @@ final class KvRoutes {
             throw HttpException.invalid(400, "query parameter key is missing; add ?key=/config/name");
         }
         return key;
+    }
+
+    private static void writeHolders(JsonGenerator json, List<LockHolder> holders) throws IOException {
+        json.writeArrayFieldStart("holders");
+        for (LockHolder holder : holders) {
+            json.writeStartObject();
+            json.writeStringField("key", holder.getKey());
+            json.writeStringField("principal", holder.getPrincipal());
+            json.writeStringField("host", holder.getHost());
+            json.writeStringField("client_id", holder.getClientId());
+            json.writeNumberField("acquired_time_ms", holder.getAcquiredTimeMs());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
     }
 
     private static void write(JsonGenerator json, KeyValue entry, boolean base64) throws IOException {

@@ -83,6 +83,10 @@ public final class NoEarlyFormat implements Predicate {
                     "ShareProgress.skipped",
                     "ShareProgress.inherited_end" -> 17;
             case "GroupMemberValue.lease",
+                    "KvChange.grants",
+                    "KvSnapshotChunk.grants",
+                    "StoredLease.host",
+                    "StoredLease.client_id",
                     "Schema.metadata",
                     "ShareRun.stream_broker_epoch",
                     "ShareProgress.unreadable",

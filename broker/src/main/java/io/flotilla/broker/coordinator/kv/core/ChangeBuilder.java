@@ -134,6 +134,31 @@ final class ChangeBuilder {
                         .setLock(true));
     }
 
+    /** Notes the places that hold their locks once the events so far are applied, and did not before. */
+    void addGrants(long timeMs) {
+        Set<String> deleted = new TreeSet<>();
+        Set<String> released = new TreeSet<>();
+        for (KeyEvent event : change.getEventsList()) {
+            String key = event.getEntry().getKey();
+            if (event.getEntry().getLock()) {
+                String name = Keys.lockName(key);
+                if (state.keys.holder(name) == 0) {
+                    change.addGrantsBuilder().setKey(key).setTimeMs(timeMs);
+                } else if (event.getDeleted()) {
+                    deleted.add(key);
+                    if (state.keys.holds(key)) {
+                        released.add(name);
+                    }
+                }
+            }
+        }
+        released.forEach(name -> state.keys
+                .places(name)
+                .filter(key -> !deleted.contains(key))
+                .findFirst()
+                .ifPresent(key -> change.addGrantsBuilder().setKey(key).setTimeMs(timeMs)));
+    }
+
     private @Nullable KeyValue claim(String key) {
         if (!written.add(key)) {
             throw KvLimits.invalid("the transaction changes key '" + key + "' twice; keep one operation");

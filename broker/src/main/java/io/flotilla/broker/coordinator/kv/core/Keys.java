@@ -1,6 +1,7 @@
 package io.flotilla.broker.coordinator.kv.core;
 
 import io.flotilla.model.coordinator.QuotaUsage;
+import io.flotilla.proto.internal.v1.LockGrant;
 import io.flotilla.proto.v1.KeyEvent;
 import io.flotilla.proto.v1.KeyValue;
 import java.util.Collections;
@@ -9,6 +10,7 @@ import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The current keys, indexed by lease and by lock. */
@@ -20,6 +22,9 @@ public final class Keys {
 
     /** The part of {@link #byName} that is in the queues of locks. */
     final NavigableMap<String, KeyValue> lockEntries = new TreeMap<>();
+
+    /** By the key of a lock's holder. A grant below feature level 18 has none. */
+    final Map<String, LockGrant> grants = new TreeMap<>();
 
     private final Map<Long, NavigableSet<String>> byLease = new TreeMap<>();
 
@@ -91,7 +96,9 @@ public final class Keys {
         if (previous != null) {
             unindex(previous);
         }
-        if (!event.getDeleted()) {
+        if (event.getDeleted()) {
+            grants.remove(entry.getKey());
+        } else {
             index(entry, owner);
         }
         return previous;
@@ -139,6 +146,18 @@ public final class Keys {
     long holder(String lock) {
         LockQueue queue = locks.get(lock);
         return queue == null ? 0 : queue.tokens().first();
+    }
+
+    /** Whether a place in a lock's queue is the first. */
+    boolean holds(String lockKey) {
+        String lock = lockName(lockKey);
+        return lockKey.equals(lockKey(lock, holder(lock)));
+    }
+
+    /** The keys of the lock's queue, in order. */
+    Stream<String> places(String lock) {
+        LockQueue queue = locks.get(lock);
+        return queue == null ? Stream.of() : queue.tokens().stream().map(token -> lockKey(lock, token));
     }
 
     /** The lease's token in the lock's queue; 0 if it has none. */

@@ -7,6 +7,7 @@ import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.IdRange;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.proto.internal.v1.AcquireLock;
 import io.flotilla.proto.internal.v1.KvChange;
 import io.flotilla.proto.internal.v1.KvRecord;
@@ -16,7 +17,6 @@ import io.flotilla.proto.internal.v1.LockPlace;
 import io.flotilla.proto.internal.v1.StoredLease;
 import io.flotilla.proto.v1.DescribeStoreResponse;
 import io.flotilla.proto.v1.GetResponse;
-import io.flotilla.proto.v1.GrantLeaseRequest;
 import io.flotilla.proto.v1.GrantLeaseResponse;
 import io.flotilla.proto.v1.KeepAliveResponse;
 import io.flotilla.proto.v1.KeyEvent;
@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +45,7 @@ public final class KvCore {
 
     private final KvSettings settings;
     private final Listener listener;
-    private final BooleanSupplier storesDigests;
+    private final IntSupplier featureLevel;
     private final KvState state;
     private final KvSnapshots snapshots;
 
@@ -53,6 +53,9 @@ public final class KvCore {
 
     /** The lowest revision of this leader. Tokens keep rising even if an unclean election has lost some. */
     private long epochRevision;
+
+    /** The wall-clock time of the current input. It dates the grants of locks, and decides nothing. */
+    private long inputTimeMs;
 
     /** Learns which waiting requests can continue. */
     public interface Listener {
@@ -64,11 +67,11 @@ public final class KvCore {
         void onKey(String key, long previousRevision);
     }
 
-    /** @param storesDigests whether the feature level allows the digests of requests in the log */
-    public KvCore(KvSettings settings, Listener listener, BooleanSupplier storesDigests) {
+    /** @param featureLevel decides which fields the log may have */
+    public KvCore(KvSettings settings, Listener listener, IntSupplier featureLevel) {
         this.settings = settings;
         this.listener = listener;
-        this.storesDigests = storesDigests;
+        this.featureLevel = featureLevel;
         this.state = new KvState(settings);
         this.snapshots = new KvSnapshots(state, settings.historyBytesMax());
     }
@@ -113,7 +116,8 @@ public final class KvCore {
     }
 
     /** Runs a request that {@link KvLimits} has checked, without waiting. A FlotillaException means no change. */
-    public KvResponse handle(KvRequest request, KvCaller caller, long nowNanos) {
+    public KvResponse handle(KvRequest request, KvCaller caller, long nowNanos, long wallMs) {
+        inputTimeMs = wallMs;
         KvResponse.Builder response = KvResponse.newBuilder();
         switch (request.getKindCase()) {
             case GET -> response.setGet(get(request.getGet().getKey()));
@@ -123,7 +127,7 @@ public final class KvCore {
                 state.requireRevision(request.getPoll().getAfterRevision(), state.history.start());
                 response.setPoll(state.history.poll(request.getPoll(), caller.mayRead()));
             }
-            case GRANT -> response.setGrant(grant(request.getGrant(), caller, nowNanos));
+            case GRANT -> response.setGrant(grant(request, caller, nowNanos));
             case KEEP_ALIVE ->
                 response.setKeepAlive(keepAlive(request.getKeepAlive().getLease(), caller, nowNanos));
             case REVOKE -> revoke(request.getRevoke().getLease(), caller);
@@ -168,7 +172,7 @@ public final class KvCore {
 
     /** @param content the fields that all attempts of a request have in common */
     private long digest(Message content) {
-        if (!storesDigests.getAsBoolean()) {
+        if (featureLevel.getAsInt() < FeatureRange.QUEUES) {
             return 0;
         }
         var crc = new CRC32C();
@@ -188,7 +192,7 @@ public final class KvCore {
 
     // ---- leases --------------------------------------------------------------------------------------------------
 
-    private GrantLeaseResponse.Builder grant(GrantLeaseRequest request, KvCaller caller, long nowNanos) {
+    private GrantLeaseResponse.Builder grant(KvRequest request, KvCaller caller, long nowNanos) {
         if (!state.leases.usage.admits(caller.principal(), 1)) {
             throw KvLimits.error(
                     ErrorCode.STORE_FULL,
@@ -196,11 +200,15 @@ public final class KvCore {
                             + " leases; revoke some, or share one among several keys");
         }
         ChangeBuilder builder = newChange(caller);
-        StoredLease lease = StoredLease.newBuilder()
+        int ttlMs = request.getGrant().getTtlMs();
+        StoredLease.Builder granted = StoredLease.newBuilder()
                 .setId(builder.change.getRevision())
-                .setTtlMs(request.getTtlMs() == 0 ? KvLimits.TTL_MS_DEFAULT : request.getTtlMs())
-                .setPrincipal(caller.principal())
-                .build();
+                .setTtlMs(ttlMs == 0 ? KvLimits.TTL_MS_DEFAULT : ttlMs)
+                .setPrincipal(caller.principal());
+        if (storesHolders()) {
+            granted.setHost(request.getHost()).setClientId(request.getClientId());
+        }
+        StoredLease lease = granted.build();
         builder.change.setGranted(lease);
         append(builder);
         state.leases.restart(lease, nowNanos);
@@ -255,7 +263,8 @@ public final class KvCore {
     }
 
     /** Ends one lease whose time to live has passed. False if there is none. */
-    public boolean expireLease(long nowNanos) {
+    public boolean expireLease(long nowNanos, long wallMs) {
+        inputTimeMs = wallMs;
         boolean due = state.leases.nextDeadlineNanos() <= nowNanos;
         if (due) {
             revoke(state.leases.nextToExpire(), EXPIRY);
@@ -320,7 +329,14 @@ public final class KvCore {
         return new ChangeBuilder(state, caller, Math.max(state.revision() + 1, epochRevision));
     }
 
+    private boolean storesHolders() {
+        return featureLevel.getAsInt() >= FeatureRange.LOCK_HOLDERS;
+    }
+
     private void append(ChangeBuilder builder) {
+        if (storesHolders()) {
+            builder.addGrants(inputTimeMs);
+        }
         KvChange change = builder.build();
         state.applyNew(change);
         append(KvRecord.newBuilder().setChange(change).build());

@@ -6,6 +6,7 @@ import io.flotilla.proto.internal.v1.KvSnapshotChunk;
 import io.flotilla.proto.internal.v1.StoredLease;
 import io.flotilla.proto.v1.KeyValue;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -86,6 +87,7 @@ final class KvSnapshots {
             KeyValue entry = entries.next();
             chunk.addEntries(entry).addOwners(state.keys.ownerOf(entry.getKey()));
             key = entry.getKey();
+            Optional.ofNullable(state.keys.grants.get(key)).ifPresent(chunk::addGrants);
             bytesLeft -= Keys.heapBytes(entry);
         }
         if (chunk.getOwnersList().stream().allMatch(owner -> owner == QuotaUsage.NO_OWNER)) {

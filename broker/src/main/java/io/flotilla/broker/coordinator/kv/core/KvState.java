@@ -5,10 +5,13 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.proto.internal.v1.KvChange;
 import io.flotilla.proto.internal.v1.KvSnapshotChunk;
+import io.flotilla.proto.internal.v1.LockGrant;
+import io.flotilla.proto.internal.v1.StoredLease;
 import io.flotilla.proto.v1.KeyEvent;
 import io.flotilla.proto.v1.KeyValue;
 import io.flotilla.proto.v1.ListRequest;
 import io.flotilla.proto.v1.ListResponse;
+import io.flotilla.proto.v1.LockHolder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
@@ -57,6 +60,7 @@ final class KvState {
         List<Optional<KeyValue>> replaced = new ArrayList<>(change.getEventsCount());
         change.getEventsList()
                 .forEach(event -> replaced.add(Optional.ofNullable(keys.apply(event, change.getOwner()))));
+        change.getGrantsList().forEach(grant -> keys.grants.put(grant.getKey(), grant));
         if (change.hasGranted()) {
             leases.add(change.getGranted());
         }
@@ -91,6 +95,7 @@ final class KvState {
                     KeyEvent.newBuilder().setEntry(chunk.getEntries(i)).build(),
                     i < chunk.getOwnersCount() ? chunk.getOwners(i) : QuotaUsage.NO_OWNER);
         }
+        chunk.getGrantsList().forEach(grant -> keys.grants.put(grant.getKey(), grant));
         chunk.getLeasesList().forEach(leases::add);
         snapshotStarted |= chunk.getFirst();
         if (chunk.getLast() && snapshotStarted) {
@@ -151,9 +156,27 @@ final class KvState {
                         request.getKeysOnly() ? entry.toBuilder().clearValue().build() : entry;
                 page.addEntries(shown);
                 bytes += shown.getSerializedSize();
+                if (request.getHolders() && entry.getLock() && keys.holds(key)) {
+                    LockHolder holder = holder(entry);
+                    page.addHolders(holder);
+                    bytes += holder.getSerializedSize();
+                }
             }
         }
         return page.build();
+    }
+
+    private LockHolder holder(KeyValue place) {
+        StoredLease lease = leases.byId.getOrDefault(place.getLease(), StoredLease.getDefaultInstance());
+        return LockHolder.newBuilder()
+                .setKey(place.getKey())
+                .setPrincipal(lease.getPrincipal())
+                .setHost(lease.getHost())
+                .setClientId(lease.getClientId())
+                .setAcquiredTimeMs(keys.grants
+                        .getOrDefault(place.getKey(), LockGrant.getDefaultInstance())
+                        .getTimeMs())
+                .build();
     }
 
     private static @Nullable String first(@Nullable String a, @Nullable String b) {

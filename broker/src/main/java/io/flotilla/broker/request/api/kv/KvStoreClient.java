@@ -1,5 +1,6 @@
 package io.flotilla.broker.request.api.kv;
 
+import com.google.common.base.Ascii;
 import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -21,6 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class KvStoreClient {
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final int CLIENT_ID_CHARS_MAX = 128;
 
     private final Router<KvRequest, KvResponse> router;
     private final Clock clock;
@@ -42,6 +44,9 @@ public final class KvStoreClient {
     }
 
     public CompletableFuture<KvResponse> call(KvRequest.Builder request, CallContext caller) {
+        if (request.hasGrant()) {
+            request.setClientId(Ascii.truncate(caller.clientId(), CLIENT_ID_CHARS_MAX, "..."));
+        }
         KvRequest message =
                 request.setPrincipal(caller.principal()).setHost(caller.host()).build();
         CompletableFuture<KvResponse> call = router.ensureTopicExists()

@@ -17,6 +17,7 @@ import io.flotilla.proto.v1.ListRequest;
 import io.flotilla.proto.v1.ListResponse;
 import io.flotilla.proto.v1.LockToken;
 import io.flotilla.proto.v1.TxnResponse;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
@@ -166,6 +167,68 @@ class KvCoreTest {
         small.failOver();
 
         assertThat(small.lock("/l", small.grant(1_000), "r", false).getHeld()).isTrue();
+    }
+
+    @Test
+    void aLockIsHeldSinceItsGrantAndNotSinceItsRequest() {
+        store.passMs(100);
+        List<String> places = new ArrayList<>();
+        for (int ttlMs : List.of(9_000, 9_000, 1_000, 9_000, 9_000)) {
+            places.add(Keys.lockKey(
+                    "/l",
+                    store.lock("/l", store.grant(ttlMs), "r" + places.size(), false)
+                            .getToken()));
+            store.passMs(1);
+        }
+        store.commit(store.txn(put(places.get(0), "new value", 0), delete(places.get(4))));
+        assertThat(holders()).containsExactly(places.get(0) + " User:alice 10.0.0.7 backup 100");
+
+        store.commit(store.txn(delete(places.get(0)), delete(places.get(1))));
+        assertThat(holders()).containsExactly(places.get(2) + " User:alice 10.0.0.7 backup 105");
+
+        store.passMs(1_000);
+        assertThat(holders()).containsExactly(places.get(3) + " User:alice 10.0.0.7 backup 1105");
+    }
+
+    @Test
+    void aLocksHolderSurvivesFailoversAndTheTrimmingOfItsGrant() {
+        store.passMs(100);
+        String place = Keys.lockKey(
+                "/l", store.lock("/l", store.grant(9_000), "r", false).getToken());
+        long grantEnd = store.log.lastKey();
+        while (store.log.firstKey() <= grantEnd) {
+            store.write("/filler", "x".repeat(4_000));
+            store.writeChunkIfDue();
+            store.passMs(1);
+        }
+
+        store.failOver();
+
+        assertThat(holders()).containsExactly(place + " User:alice 10.0.0.7 backup 100");
+    }
+
+    @Test
+    void aLockFromBelowLevel18GetsNoTimeWhenAWaiterJoins() {
+        store.featureLevel = 17;
+        store.passMs(100);
+        String place = Keys.lockKey(
+                "/l", store.lock("/l", store.grant(9_000), "r", false).getToken());
+        store.featureLevel = 18;
+        store.lock("/l", store.grant(9_000), "waiter", false);
+
+        assertThat(holders()).containsExactly(place + " User:alice   0");
+    }
+
+    private List<String> holders() {
+        return store.list(ListRequest.newBuilder().setHolders(true)).getHoldersList().stream()
+                .map(holder -> "%s %s %s %s %d"
+                        .formatted(
+                                holder.getKey(),
+                                holder.getPrincipal(),
+                                holder.getHost(),
+                                holder.getClientId(),
+                                holder.getAcquiredTimeMs()))
+                .toList();
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.model.coordinator.CoordinatorRecord;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.proto.internal.v1.AcquireLock;
 import io.flotilla.proto.internal.v1.KvRequest;
 import io.flotilla.proto.internal.v1.KvResponse;
@@ -35,6 +36,7 @@ final class KvFixture {
 
     KvCore core;
     long nowNanos;
+    int featureLevel = FeatureRange.CURRENT.max();
 
     private final KvSettings settings;
     private long nextOffset;
@@ -48,13 +50,13 @@ final class KvFixture {
 
     /** Replaces the store with one that has replayed the log. */
     void failOver() {
-        core = new KvCore(settings, (key, revision) -> woken.add(key), () -> true);
+        core = new KvCore(settings, (key, revision) -> woken.add(key), () -> featureLevel);
         log.forEach(core::replay);
         assertThat(core.loaded(epoch++, nowNanos)).isTrue();
     }
 
     KvResponse handle(KvRequest.Builder request, KvCaller caller) {
-        KvResponse response = core.handle(request.build(), caller, nowNanos);
+        KvResponse response = core.handle(request.build(), caller, nowNanos, nowNanos / 1_000_000);
         commit();
         return response;
     }
@@ -77,7 +79,7 @@ final class KvFixture {
 
     void passMs(long ms) {
         nowNanos += ms * 1_000_000;
-        while (core.expireLease(nowNanos)) {
+        while (core.expireLease(nowNanos, nowNanos / 1_000_000)) {
             commit();
         }
     }
@@ -134,6 +136,8 @@ final class KvFixture {
 
     long grant(int ttlMs) {
         return handle(KvRequest.newBuilder()
+                        .setHost("10.0.0.7")
+                        .setClientId("backup")
                         .setGrant(GrantLeaseRequest.newBuilder().setTtlMs(ttlMs)))
                 .getGrant()
                 .getLease();
