@@ -1,3 +1,4 @@
+import { randomInt } from "node:crypto";
 import { inspect, types } from "node:util";
 import { MESSAGE_BYTES_MAX, Retry, type Activity, type Connection } from "./connection.js";
 import { FlotillaError, checkOptions, checkRange, fromMessage, known } from "./errors.js";
@@ -103,6 +104,7 @@ function idOf(job: Job): string {
  * would release the jobs that are still running.
  */
 export class Worker implements Activity {
+  readonly #id = randomInt(2 ** 32);
   readonly #stopping = newStop();
   readonly #finished = Promise.withResolvers<void>();
   readonly #renewed = new Map<string, { job: Job; lost: AbortController; lockedAt: number }>();
@@ -164,6 +166,7 @@ export class Worker implements Activity {
     const request = {
       ...this.#subscription,
       maxRecords: this.#concurrency - this.#running,
+      workerId: this.#id,
       waitMs: WAIT_MS,
       lockMs: this.#lockMs,
       maxMessageBytes: MESSAGE_BYTES_MAX,

@@ -221,6 +221,16 @@ test("a job is postponed, retried and rejected", async () => {
   match(String(letter.headers["__dlq.errors.message"]), /hopeless/);
 });
 
+test("the workers of one host are listed apart", async () => {
+  await client.createQueue(name);
+  for (const text of ["first", "second"]) {
+    await client.publish(name, text);
+    await client.work(name, () => client.stop());
+  }
+
+  equal((await client.call("QueuesService/DescribeQueue", { name, details: true })).workers.length, 2);
+});
+
 test("a job outlasts its lock and a stop, and a delayed one can be cancelled", async () => {
   await client.createQueue(name, { configs: { "share.retry.backoff.ms": 1 } });
   const jobs = [await client.publish(name, "later", { delayMs: 600_000 }), await client.publish(name, "now")];

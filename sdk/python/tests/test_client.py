@@ -267,6 +267,15 @@ class ClientTest(unittest.TestCase):
         self.assertEqual(attempts, [1, 1, 2])
         self.assertIn("hopeless", str(self.awaited(1, ".dlq")[0].headers))
 
+    def test_workers_of_one_host_are_listed_apart(self) -> None:
+        self.client.create_queue(self.name)
+        for _ in range(2):
+            self.client.publish(self.name, "job")
+            self.client.work(self.name, lambda _: self.client.stop())
+
+        queue = self.client.stub(QueuesServiceStub).DescribeQueue(DescribeQueueRequest(name=self.name, details=True))
+        self.assertEqual(len(queue.workers), 2)
+
     def test_job_outlasts_its_lock_and_a_sigterm(self) -> None:
         self.client.create_queue(self.name, configs={"share.retry.backoff.ms": 1})
         self.client.publish(self.name, "job")

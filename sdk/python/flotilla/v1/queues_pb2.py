@@ -15,7 +15,7 @@ from flotilla.v1 import admin_operations_pb2 as flotilla_dot_v1_dot_admin__opera
 from flotilla.v1 import share_groups_pb2 as flotilla_dot_v1_dot_share__groups__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x18\x66lotilla/v1/queues.proto\x12\x0b\x66lotilla.v1\x1a\"flotilla/v1/admin_operations.proto\x1a\x1e\x66lotilla/v1/share_groups.proto\"\x88\x02\n\x12\x43reateQueueRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x12\n\npartitions\x18\x02 \x01(\x05\x12\x1a\n\x12replication_factor\x18\x03 \x01(\x05\x12=\n\x07\x63onfigs\x18\x04 \x03(\x0b\x32,.flotilla.v1.CreateQueueRequest.ConfigsEntry\x12\r\n\x05\x61\x64opt\x18\x05 \x01(\x08\x12\x0e\n\x06source\x18\x06 \x01(\t\x12\x0e\n\x06\x66ilter\x18\x07 \x01(\t\x12\x16\n\x0e\x66rom_beginning\x18\x08 \x01(\x08\x1a.\n\x0c\x43onfigsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"I\n\x13\x43reateQueueResponse\x12\x0f\n\x07\x63reated\x18\x01 \x01(\x08\x12\x0f\n\x07\x61\x64opted\x18\x02 \x01(\x08\x12\x10\n\x08warnings\x18\x03 \x03(\t\"\x13\n\x11ListQueuesRequest\">\n\x12ListQueuesResponse\x12(\n\x06queues\x18\x01 \x03(\x0b\x32\x18.flotilla.v1.ListedQueue\"O\n\x0bListedQueue\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x12\n\npartitions\x18\x02 \x01(\x05\x12\x0e\n\x06source\x18\x03 \x01(\t\x12\x0e\n\x06paused\x18\x04 \x01(\x08\"5\n\x14\x44\x65scribeQueueRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0f\n\x07\x64\x65tails\x18\x02 \x01(\x08\"\xdf\x04\n\x15\x44\x65scribeQueueResponse\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x12\n\npartitions\x18\x02 \x01(\x05\x12\x1a\n\x12replication_factor\x18\x03 \x01(\x05\x12@\n\x07\x63onfigs\x18\x04 \x03(\x0b\x32/.flotilla.v1.DescribeQueueResponse.ConfigsEntry\x12\x12\n\x05\x64\x65pth\x18\x05 \x01(\x03H\x00\x88\x01\x01\x12\x1a\n\roldest_age_ms\x18\x06 \x01(\x03H\x01\x88\x01\x01\x12\x0e\n\x06locked\x18\x07 \x01(\x03\x12\x0f\n\x07waiting\x18\x08 \x01(\x03\x12\x16\n\x0e\x64\x65\x61\x64_lettering\x18\t \x01(\x03\x12\x19\n\x0c\x64\x65\x61\x64_letters\x18\n \x01(\x03H\x02\x88\x01\x01\x12@\n\x10share_partitions\x18\x0b \x03(\x0b\x32&.flotilla.v1.SharePartitionDescription\x12\x10\n\x08warnings\x18\x0c \x03(\t\x12)\n\x07workers\x18\r \x03(\x0b\x32\x18.flotilla.v1.QueueWorker\x12\x36\n\x13oldest_dead_letters\x18\x0e \x03(\x0b\x32\x19.flotilla.v1.DeadLetterId\x12\x0e\n\x06source\x18\x0f \x01(\t\x12\x0e\n\x06\x66ilter\x18\x10 \x01(\t\x12\x0e\n\x06paused\x18\x11 \x01(\x08\x1a.\n\x0c\x43onfigsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x42\x08\n\x06_depthB\x10\n\x0e_oldest_age_msB\x0f\n\r_dead_letters\"s\n\x0bQueueWorker\x12\x10\n\x08protocol\x18\x01 \x01(\t\x12\x11\n\tclient_id\x18\x02 \x01(\t\x12\x0c\n\x04host\x18\x03 \x01(\t\x12\x1b\n\x13last_request_age_ms\x18\x04 \x01(\x03\x12\x14\n\x0cnames_source\x18\x05 \x01(\x08\"1\n\x0c\x44\x65\x61\x64LetterId\x12\x11\n\tpartition\x18\x01 \x01(\x05\x12\x0e\n\x06offset\x18\x02 \x01(\x03\"a\n\x11\x41lterQueueRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12*\n\x07\x63hanges\x18\x02 \x03(\x0b\x32\x19.flotilla.v1.ConfigChange\x12\x12\n\npartitions\x18\x03 \x01(\x05\"\x14\n\x12\x41lterQueueResponse\"\xa4\x01\n\x11PurgeQueueRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x14\n\x0c\x64\x65\x61\x64_letters\x18\x02 \x01(\x08\x12\x0f\n\x07\x64ry_run\x18\x03 \x01(\x08\x12\x13\n\x0b\x65nd_offsets\x18\x04 \x03(\x03\x12\x10\n\x08topic_id\x18\x05 \x01(\t\x12\x1a\n\x12source_end_offsets\x18\x06 \x03(\x03\x12\x17\n\x0fsource_topic_id\x18\x07 \x01(\t\"\x80\x01\n\x12PurgeQueueResponse\x12\x0e\n\x06purged\x18\x01 \x01(\x03\x12\x13\n\x0b\x65nd_offsets\x18\x02 \x03(\x03\x12\x10\n\x08topic_id\x18\x03 \x01(\t\x12\x1a\n\x12source_end_offsets\x18\x04 \x03(\x03\x12\x17\n\x0fsource_topic_id\x18\x05 \x01(\t\"J\n\x13RedriveQueueRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x13\n\x0b\x65nd_offsets\x18\x02 \x03(\x03\x12\x10\n\x08topic_id\x18\x03 \x01(\t\"]\n\x14RedriveQueueResponse\x12\x10\n\x08redriven\x18\x01 \x01(\x03\x12\x0c\n\x04\x64one\x18\x02 \x01(\x08\x12\x13\n\x0b\x65nd_offsets\x18\x03 \x03(\x03\x12\x10\n\x08topic_id\x18\x04 \x01(\t\"\x8a\x01\n\x10\x43\x61ncelJobRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x16\n\tpartition\x18\x02 \x01(\x05H\x00\x88\x01\x01\x12\x13\n\x06offset\x18\x03 \x01(\x03H\x01\x88\x01\x01\x12\x13\n\x0b\x64\x65\x61\x64_letter\x18\x04 \x01(\x08\x12\r\n\x05topic\x18\x05 \x01(\tB\x0c\n\n_partitionB\t\n\x07_offset\"6\n\x11\x43\x61ncelJobResponse\x12\x11\n\tcancelled\x18\x01 \x01(\x08\x12\x0e\n\x06locked\x18\x02 \x01(\x08\"n\n\x18RedriveDeadLetterRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x16\n\tpartition\x18\x02 \x01(\x05H\x00\x88\x01\x01\x12\x13\n\x06offset\x18\x03 \x01(\x03H\x01\x88\x01\x01\x42\x0c\n\n_partitionB\t\n\x07_offset\"-\n\x19RedriveDeadLetterResponse\x12\x10\n\x08redriven\x18\x01 \x01(\x08\"\"\n\x12\x44\x65leteQueueRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\"&\n\x13\x44\x65leteQueueResponse\x12\x0f\n\x07\x64\x65leted\x18\x01 \x01(\x08\x32\xfd\x05\n\rQueuesService\x12P\n\x0b\x43reateQueue\x12\x1f.flotilla.v1.CreateQueueRequest\x1a .flotilla.v1.CreateQueueResponse\x12M\n\nListQueues\x12\x1e.flotilla.v1.ListQueuesRequest\x1a\x1f.flotilla.v1.ListQueuesResponse\x12V\n\rDescribeQueue\x12!.flotilla.v1.DescribeQueueRequest\x1a\".flotilla.v1.DescribeQueueResponse\x12M\n\nAlterQueue\x12\x1e.flotilla.v1.AlterQueueRequest\x1a\x1f.flotilla.v1.AlterQueueResponse\x12M\n\nPurgeQueue\x12\x1e.flotilla.v1.PurgeQueueRequest\x1a\x1f.flotilla.v1.PurgeQueueResponse\x12S\n\x0cRedriveQueue\x12 .flotilla.v1.RedriveQueueRequest\x1a!.flotilla.v1.RedriveQueueResponse\x12J\n\tCancelJob\x12\x1d.flotilla.v1.CancelJobRequest\x1a\x1e.flotilla.v1.CancelJobResponse\x12\x62\n\x11RedriveDeadLetter\x12%.flotilla.v1.RedriveDeadLetterRequest\x1a&.flotilla.v1.RedriveDeadLetterResponse\x12P\n\x0b\x44\x65leteQueue\x12\x1f.flotilla.v1.DeleteQueueRequest\x1a .flotilla.v1.DeleteQueueResponseB0\n\x14io.flotilla.proto.v1P\x01Z\x16\x66lotilla/v1;flotillav1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x18\x66lotilla/v1/queues.proto\x12\x0b\x66lotilla.v1\x1a\"flotilla/v1/admin_operations.proto\x1a\x1e\x66lotilla/v1/share_groups.proto\"\x88\x02\n\x12\x43reateQueueRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x12\n\npartitions\x18\x02 \x01(\x05\x12\x1a\n\x12replication_factor\x18\x03 \x01(\x05\x12=\n\x07\x63onfigs\x18\x04 \x03(\x0b\x32,.flotilla.v1.CreateQueueRequest.ConfigsEntry\x12\r\n\x05\x61\x64opt\x18\x05 \x01(\x08\x12\x0e\n\x06source\x18\x06 \x01(\t\x12\x0e\n\x06\x66ilter\x18\x07 \x01(\t\x12\x16\n\x0e\x66rom_beginning\x18\x08 \x01(\x08\x1a.\n\x0c\x43onfigsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"I\n\x13\x43reateQueueResponse\x12\x0f\n\x07\x63reated\x18\x01 \x01(\x08\x12\x0f\n\x07\x61\x64opted\x18\x02 \x01(\x08\x12\x10\n\x08warnings\x18\x03 \x03(\t\"\x13\n\x11ListQueuesRequest\">\n\x12ListQueuesResponse\x12(\n\x06queues\x18\x01 \x03(\x0b\x32\x18.flotilla.v1.ListedQueue\"O\n\x0bListedQueue\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x12\n\npartitions\x18\x02 \x01(\x05\x12\x0e\n\x06source\x18\x03 \x01(\t\x12\x0e\n\x06paused\x18\x04 \x01(\x08\"5\n\x14\x44\x65scribeQueueRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0f\n\x07\x64\x65tails\x18\x02 \x01(\x08\"\x8f\x05\n\x15\x44\x65scribeQueueResponse\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x12\n\npartitions\x18\x02 \x01(\x05\x12\x1a\n\x12replication_factor\x18\x03 \x01(\x05\x12@\n\x07\x63onfigs\x18\x04 \x03(\x0b\x32/.flotilla.v1.DescribeQueueResponse.ConfigsEntry\x12\x12\n\x05\x64\x65pth\x18\x05 \x01(\x03H\x00\x88\x01\x01\x12\x1a\n\roldest_age_ms\x18\x06 \x01(\x03H\x01\x88\x01\x01\x12\x0e\n\x06locked\x18\x07 \x01(\x03\x12\x0f\n\x07waiting\x18\x08 \x01(\x03\x12\x16\n\x0e\x64\x65\x61\x64_lettering\x18\t \x01(\x03\x12\x19\n\x0c\x64\x65\x61\x64_letters\x18\n \x01(\x03H\x02\x88\x01\x01\x12@\n\x10share_partitions\x18\x0b \x03(\x0b\x32&.flotilla.v1.SharePartitionDescription\x12\x10\n\x08warnings\x18\x0c \x03(\t\x12)\n\x07workers\x18\r \x03(\x0b\x32\x18.flotilla.v1.QueueWorker\x12\x36\n\x13oldest_dead_letters\x18\x0e \x03(\x0b\x32\x19.flotilla.v1.DeadLetterId\x12\x0e\n\x06source\x18\x0f \x01(\t\x12\x0e\n\x06\x66ilter\x18\x10 \x01(\t\x12\x0e\n\x06paused\x18\x11 \x01(\x08\x12\x10\n\x08topic_id\x18\x12 \x01(\t\x12\x1c\n\x14\x64\x65\x61\x64_letter_topic_id\x18\x13 \x01(\t\x1a.\n\x0c\x43onfigsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x42\x08\n\x06_depthB\x10\n\x0e_oldest_age_msB\x0f\n\r_dead_letters\"\x86\x01\n\x0bQueueWorker\x12\x10\n\x08protocol\x18\x01 \x01(\t\x12\x11\n\tclient_id\x18\x02 \x01(\t\x12\x0c\n\x04host\x18\x03 \x01(\t\x12\x1b\n\x13last_request_age_ms\x18\x04 \x01(\x03\x12\x14\n\x0cnames_source\x18\x05 \x01(\x08\x12\x11\n\tworker_id\x18\x06 \x01(\r\"1\n\x0c\x44\x65\x61\x64LetterId\x12\x11\n\tpartition\x18\x01 \x01(\x05\x12\x0e\n\x06offset\x18\x02 \x01(\x03\"a\n\x11\x41lterQueueRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12*\n\x07\x63hanges\x18\x02 \x03(\x0b\x32\x19.flotilla.v1.ConfigChange\x12\x12\n\npartitions\x18\x03 \x01(\x05\"\x14\n\x12\x41lterQueueResponse\"\xa4\x01\n\x11PurgeQueueRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x14\n\x0c\x64\x65\x61\x64_letters\x18\x02 \x01(\x08\x12\x0f\n\x07\x64ry_run\x18\x03 \x01(\x08\x12\x13\n\x0b\x65nd_offsets\x18\x04 \x03(\x03\x12\x10\n\x08topic_id\x18\x05 \x01(\t\x12\x1a\n\x12source_end_offsets\x18\x06 \x03(\x03\x12\x17\n\x0fsource_topic_id\x18\x07 \x01(\t\"\x80\x01\n\x12PurgeQueueResponse\x12\x0e\n\x06purged\x18\x01 \x01(\x03\x12\x13\n\x0b\x65nd_offsets\x18\x02 \x03(\x03\x12\x10\n\x08topic_id\x18\x03 \x01(\t\x12\x1a\n\x12source_end_offsets\x18\x04 \x03(\x03\x12\x17\n\x0fsource_topic_id\x18\x05 \x01(\t\"J\n\x13RedriveQueueRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x13\n\x0b\x65nd_offsets\x18\x02 \x03(\x03\x12\x10\n\x08topic_id\x18\x03 \x01(\t\"]\n\x14RedriveQueueResponse\x12\x10\n\x08redriven\x18\x01 \x01(\x03\x12\x0c\n\x04\x64one\x18\x02 \x01(\x08\x12\x13\n\x0b\x65nd_offsets\x18\x03 \x03(\x03\x12\x10\n\x08topic_id\x18\x04 \x01(\t\"\x9c\x01\n\x10\x43\x61ncelJobRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x16\n\tpartition\x18\x02 \x01(\x05H\x00\x88\x01\x01\x12\x13\n\x06offset\x18\x03 \x01(\x03H\x01\x88\x01\x01\x12\x13\n\x0b\x64\x65\x61\x64_letter\x18\x04 \x01(\x08\x12\r\n\x05topic\x18\x05 \x01(\t\x12\x10\n\x08topic_id\x18\x06 \x01(\tB\x0c\n\n_partitionB\t\n\x07_offset\"6\n\x11\x43\x61ncelJobResponse\x12\x11\n\tcancelled\x18\x01 \x01(\x08\x12\x0e\n\x06locked\x18\x02 \x01(\x08\"\x80\x01\n\x18RedriveDeadLetterRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x16\n\tpartition\x18\x02 \x01(\x05H\x00\x88\x01\x01\x12\x13\n\x06offset\x18\x03 \x01(\x03H\x01\x88\x01\x01\x12\x10\n\x08topic_id\x18\x04 \x01(\tB\x0c\n\n_partitionB\t\n\x07_offset\"-\n\x19RedriveDeadLetterResponse\x12\x10\n\x08redriven\x18\x01 \x01(\x08\"\"\n\x12\x44\x65leteQueueRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\"&\n\x13\x44\x65leteQueueResponse\x12\x0f\n\x07\x64\x65leted\x18\x01 \x01(\x08\x32\xfd\x05\n\rQueuesService\x12P\n\x0b\x43reateQueue\x12\x1f.flotilla.v1.CreateQueueRequest\x1a .flotilla.v1.CreateQueueResponse\x12M\n\nListQueues\x12\x1e.flotilla.v1.ListQueuesRequest\x1a\x1f.flotilla.v1.ListQueuesResponse\x12V\n\rDescribeQueue\x12!.flotilla.v1.DescribeQueueRequest\x1a\".flotilla.v1.DescribeQueueResponse\x12M\n\nAlterQueue\x12\x1e.flotilla.v1.AlterQueueRequest\x1a\x1f.flotilla.v1.AlterQueueResponse\x12M\n\nPurgeQueue\x12\x1e.flotilla.v1.PurgeQueueRequest\x1a\x1f.flotilla.v1.PurgeQueueResponse\x12S\n\x0cRedriveQueue\x12 .flotilla.v1.RedriveQueueRequest\x1a!.flotilla.v1.RedriveQueueResponse\x12J\n\tCancelJob\x12\x1d.flotilla.v1.CancelJobRequest\x1a\x1e.flotilla.v1.CancelJobResponse\x12\x62\n\x11RedriveDeadLetter\x12%.flotilla.v1.RedriveDeadLetterRequest\x1a&.flotilla.v1.RedriveDeadLetterResponse\x12P\n\x0b\x44\x65leteQueue\x12\x1f.flotilla.v1.DeleteQueueRequest\x1a .flotilla.v1.DeleteQueueResponseB0\n\x14io.flotilla.proto.v1P\x01Z\x16\x66lotilla/v1;flotillav1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'flotilla.v1.queues_pb2', globals())
@@ -42,37 +42,37 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _DESCRIBEQUEUEREQUEST._serialized_start=617
   _DESCRIBEQUEUEREQUEST._serialized_end=670
   _DESCRIBEQUEUERESPONSE._serialized_start=673
-  _DESCRIBEQUEUERESPONSE._serialized_end=1280
+  _DESCRIBEQUEUERESPONSE._serialized_end=1328
   _DESCRIBEQUEUERESPONSE_CONFIGSENTRY._serialized_start=328
   _DESCRIBEQUEUERESPONSE_CONFIGSENTRY._serialized_end=374
-  _QUEUEWORKER._serialized_start=1282
-  _QUEUEWORKER._serialized_end=1397
-  _DEADLETTERID._serialized_start=1399
-  _DEADLETTERID._serialized_end=1448
-  _ALTERQUEUEREQUEST._serialized_start=1450
-  _ALTERQUEUEREQUEST._serialized_end=1547
-  _ALTERQUEUERESPONSE._serialized_start=1549
-  _ALTERQUEUERESPONSE._serialized_end=1569
-  _PURGEQUEUEREQUEST._serialized_start=1572
-  _PURGEQUEUEREQUEST._serialized_end=1736
-  _PURGEQUEUERESPONSE._serialized_start=1739
-  _PURGEQUEUERESPONSE._serialized_end=1867
-  _REDRIVEQUEUEREQUEST._serialized_start=1869
-  _REDRIVEQUEUEREQUEST._serialized_end=1943
-  _REDRIVEQUEUERESPONSE._serialized_start=1945
-  _REDRIVEQUEUERESPONSE._serialized_end=2038
-  _CANCELJOBREQUEST._serialized_start=2041
-  _CANCELJOBREQUEST._serialized_end=2179
-  _CANCELJOBRESPONSE._serialized_start=2181
-  _CANCELJOBRESPONSE._serialized_end=2235
-  _REDRIVEDEADLETTERREQUEST._serialized_start=2237
-  _REDRIVEDEADLETTERREQUEST._serialized_end=2347
-  _REDRIVEDEADLETTERRESPONSE._serialized_start=2349
-  _REDRIVEDEADLETTERRESPONSE._serialized_end=2394
-  _DELETEQUEUEREQUEST._serialized_start=2396
-  _DELETEQUEUEREQUEST._serialized_end=2430
-  _DELETEQUEUERESPONSE._serialized_start=2432
-  _DELETEQUEUERESPONSE._serialized_end=2470
-  _QUEUESSERVICE._serialized_start=2473
-  _QUEUESSERVICE._serialized_end=3238
+  _QUEUEWORKER._serialized_start=1331
+  _QUEUEWORKER._serialized_end=1465
+  _DEADLETTERID._serialized_start=1467
+  _DEADLETTERID._serialized_end=1516
+  _ALTERQUEUEREQUEST._serialized_start=1518
+  _ALTERQUEUEREQUEST._serialized_end=1615
+  _ALTERQUEUERESPONSE._serialized_start=1617
+  _ALTERQUEUERESPONSE._serialized_end=1637
+  _PURGEQUEUEREQUEST._serialized_start=1640
+  _PURGEQUEUEREQUEST._serialized_end=1804
+  _PURGEQUEUERESPONSE._serialized_start=1807
+  _PURGEQUEUERESPONSE._serialized_end=1935
+  _REDRIVEQUEUEREQUEST._serialized_start=1937
+  _REDRIVEQUEUEREQUEST._serialized_end=2011
+  _REDRIVEQUEUERESPONSE._serialized_start=2013
+  _REDRIVEQUEUERESPONSE._serialized_end=2106
+  _CANCELJOBREQUEST._serialized_start=2109
+  _CANCELJOBREQUEST._serialized_end=2265
+  _CANCELJOBRESPONSE._serialized_start=2267
+  _CANCELJOBRESPONSE._serialized_end=2321
+  _REDRIVEDEADLETTERREQUEST._serialized_start=2324
+  _REDRIVEDEADLETTERREQUEST._serialized_end=2452
+  _REDRIVEDEADLETTERRESPONSE._serialized_start=2454
+  _REDRIVEDEADLETTERRESPONSE._serialized_end=2499
+  _DELETEQUEUEREQUEST._serialized_start=2501
+  _DELETEQUEUEREQUEST._serialized_end=2535
+  _DELETEQUEUERESPONSE._serialized_start=2537
+  _DELETEQUEUERESPONSE._serialized_end=2575
+  _QUEUESSERVICE._serialized_start=2578
+  _QUEUESSERVICE._serialized_end=3343
 # @@protoc_insertion_point(module_scope)

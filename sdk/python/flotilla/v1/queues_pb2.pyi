@@ -22,18 +22,20 @@ class AlterQueueResponse(_message.Message):
     def __init__(self) -> None: ...
 
 class CancelJobRequest(_message.Message):
-    __slots__ = ["dead_letter", "name", "offset", "partition", "topic"]
+    __slots__ = ["dead_letter", "name", "offset", "partition", "topic", "topic_id"]
     DEAD_LETTER_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     dead_letter: bool
     name: str
     offset: int
     partition: int
     topic: str
-    def __init__(self, name: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ..., dead_letter: bool = ..., topic: _Optional[str] = ...) -> None: ...
+    topic_id: str
+    def __init__(self, name: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ..., dead_letter: bool = ..., topic: _Optional[str] = ..., topic_id: _Optional[str] = ...) -> None: ...
 
 class CancelJobResponse(_message.Message):
     __slots__ = ["cancelled", "locked"]
@@ -109,7 +111,7 @@ class DescribeQueueRequest(_message.Message):
     def __init__(self, name: _Optional[str] = ..., details: bool = ...) -> None: ...
 
 class DescribeQueueResponse(_message.Message):
-    __slots__ = ["configs", "dead_lettering", "dead_letters", "depth", "filter", "locked", "name", "oldest_age_ms", "oldest_dead_letters", "partitions", "paused", "replication_factor", "share_partitions", "source", "waiting", "warnings", "workers"]
+    __slots__ = ["configs", "dead_letter_topic_id", "dead_lettering", "dead_letters", "depth", "filter", "locked", "name", "oldest_age_ms", "oldest_dead_letters", "partitions", "paused", "replication_factor", "share_partitions", "source", "topic_id", "waiting", "warnings", "workers"]
     class ConfigsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -120,6 +122,7 @@ class DescribeQueueResponse(_message.Message):
     CONFIGS_FIELD_NUMBER: _ClassVar[int]
     DEAD_LETTERING_FIELD_NUMBER: _ClassVar[int]
     DEAD_LETTERS_FIELD_NUMBER: _ClassVar[int]
+    DEAD_LETTER_TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     DEPTH_FIELD_NUMBER: _ClassVar[int]
     FILTER_FIELD_NUMBER: _ClassVar[int]
     LOCKED_FIELD_NUMBER: _ClassVar[int]
@@ -131,10 +134,12 @@ class DescribeQueueResponse(_message.Message):
     REPLICATION_FACTOR_FIELD_NUMBER: _ClassVar[int]
     SHARE_PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     SOURCE_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     WAITING_FIELD_NUMBER: _ClassVar[int]
     WARNINGS_FIELD_NUMBER: _ClassVar[int]
     WORKERS_FIELD_NUMBER: _ClassVar[int]
     configs: _containers.ScalarMap[str, str]
+    dead_letter_topic_id: str
     dead_lettering: int
     dead_letters: int
     depth: int
@@ -148,10 +153,11 @@ class DescribeQueueResponse(_message.Message):
     replication_factor: int
     share_partitions: _containers.RepeatedCompositeFieldContainer[_share_groups_pb2.SharePartitionDescription]
     source: str
+    topic_id: str
     waiting: int
     warnings: _containers.RepeatedScalarFieldContainer[str]
     workers: _containers.RepeatedCompositeFieldContainer[QueueWorker]
-    def __init__(self, name: _Optional[str] = ..., partitions: _Optional[int] = ..., replication_factor: _Optional[int] = ..., configs: _Optional[_Mapping[str, str]] = ..., depth: _Optional[int] = ..., oldest_age_ms: _Optional[int] = ..., locked: _Optional[int] = ..., waiting: _Optional[int] = ..., dead_lettering: _Optional[int] = ..., dead_letters: _Optional[int] = ..., share_partitions: _Optional[_Iterable[_Union[_share_groups_pb2.SharePartitionDescription, _Mapping]]] = ..., warnings: _Optional[_Iterable[str]] = ..., workers: _Optional[_Iterable[_Union[QueueWorker, _Mapping]]] = ..., oldest_dead_letters: _Optional[_Iterable[_Union[DeadLetterId, _Mapping]]] = ..., source: _Optional[str] = ..., filter: _Optional[str] = ..., paused: bool = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., partitions: _Optional[int] = ..., replication_factor: _Optional[int] = ..., configs: _Optional[_Mapping[str, str]] = ..., depth: _Optional[int] = ..., oldest_age_ms: _Optional[int] = ..., locked: _Optional[int] = ..., waiting: _Optional[int] = ..., dead_lettering: _Optional[int] = ..., dead_letters: _Optional[int] = ..., share_partitions: _Optional[_Iterable[_Union[_share_groups_pb2.SharePartitionDescription, _Mapping]]] = ..., warnings: _Optional[_Iterable[str]] = ..., workers: _Optional[_Iterable[_Union[QueueWorker, _Mapping]]] = ..., oldest_dead_letters: _Optional[_Iterable[_Union[DeadLetterId, _Mapping]]] = ..., source: _Optional[str] = ..., filter: _Optional[str] = ..., paused: bool = ..., topic_id: _Optional[str] = ..., dead_letter_topic_id: _Optional[str] = ...) -> None: ...
 
 class ListQueuesRequest(_message.Message):
     __slots__ = []
@@ -208,28 +214,32 @@ class PurgeQueueResponse(_message.Message):
     def __init__(self, purged: _Optional[int] = ..., end_offsets: _Optional[_Iterable[int]] = ..., topic_id: _Optional[str] = ..., source_end_offsets: _Optional[_Iterable[int]] = ..., source_topic_id: _Optional[str] = ...) -> None: ...
 
 class QueueWorker(_message.Message):
-    __slots__ = ["client_id", "host", "last_request_age_ms", "names_source", "protocol"]
+    __slots__ = ["client_id", "host", "last_request_age_ms", "names_source", "protocol", "worker_id"]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
     HOST_FIELD_NUMBER: _ClassVar[int]
     LAST_REQUEST_AGE_MS_FIELD_NUMBER: _ClassVar[int]
     NAMES_SOURCE_FIELD_NUMBER: _ClassVar[int]
     PROTOCOL_FIELD_NUMBER: _ClassVar[int]
+    WORKER_ID_FIELD_NUMBER: _ClassVar[int]
     client_id: str
     host: str
     last_request_age_ms: int
     names_source: bool
     protocol: str
-    def __init__(self, protocol: _Optional[str] = ..., client_id: _Optional[str] = ..., host: _Optional[str] = ..., last_request_age_ms: _Optional[int] = ..., names_source: bool = ...) -> None: ...
+    worker_id: int
+    def __init__(self, protocol: _Optional[str] = ..., client_id: _Optional[str] = ..., host: _Optional[str] = ..., last_request_age_ms: _Optional[int] = ..., names_source: bool = ..., worker_id: _Optional[int] = ...) -> None: ...
 
 class RedriveDeadLetterRequest(_message.Message):
-    __slots__ = ["name", "offset", "partition"]
+    __slots__ = ["name", "offset", "partition", "topic_id"]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     name: str
     offset: int
     partition: int
-    def __init__(self, name: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ...) -> None: ...
+    topic_id: str
+    def __init__(self, name: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ..., topic_id: _Optional[str] = ...) -> None: ...
 
 class RedriveDeadLetterResponse(_message.Message):
     __slots__ = ["redriven"]

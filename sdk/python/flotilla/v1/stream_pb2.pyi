@@ -214,7 +214,7 @@ class PublishResult(_message.Message):
     def __init__(self, partition: _Optional[int] = ..., offset: _Optional[int] = ..., duplicate: bool = ..., error: _Optional[_Union[_error_pb2.Error, _Mapping]] = ...) -> None: ...
 
 class QueueSubscription(_message.Message):
-    __slots__ = ["compact", "decode", "group", "lock_ms", "max_message_bytes", "prefetch", "processing_timeout_ms", "queues", "reports_idle", "topics"]
+    __slots__ = ["compact", "decode", "group", "lock_ms", "max_message_bytes", "prefetch", "processing_timeout_ms", "queues", "reports_idle", "topics", "worker_id"]
     COMPACT_FIELD_NUMBER: _ClassVar[int]
     DECODE_FIELD_NUMBER: _ClassVar[int]
     GROUP_FIELD_NUMBER: _ClassVar[int]
@@ -225,6 +225,7 @@ class QueueSubscription(_message.Message):
     QUEUES_FIELD_NUMBER: _ClassVar[int]
     REPORTS_IDLE_FIELD_NUMBER: _ClassVar[int]
     TOPICS_FIELD_NUMBER: _ClassVar[int]
+    WORKER_ID_FIELD_NUMBER: _ClassVar[int]
     compact: bool
     decode: bool
     group: str
@@ -235,7 +236,8 @@ class QueueSubscription(_message.Message):
     queues: _containers.RepeatedScalarFieldContainer[str]
     reports_idle: bool
     topics: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., prefetch: _Optional[int] = ..., lock_ms: _Optional[int] = ..., processing_timeout_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., compact: bool = ..., queues: _Optional[_Iterable[str]] = ..., reports_idle: bool = ..., decode: bool = ...) -> None: ...
+    worker_id: int
+    def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., prefetch: _Optional[int] = ..., lock_ms: _Optional[int] = ..., processing_timeout_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., compact: bool = ..., queues: _Optional[_Iterable[str]] = ..., reports_idle: bool = ..., decode: bool = ..., worker_id: _Optional[int] = ...) -> None: ...
 
 class ReadRequest(_message.Message):
     __slots__ = ["decode", "epochs", "filter", "isolation_level", "max_message_bytes", "max_records", "offset", "offsets", "partition", "position", "stop_at_end", "timestamp_ms", "topic", "topic_id"]
@@ -316,7 +318,7 @@ class ReadResponse(_message.Message):
     def __init__(self, records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., next_offsets: _Optional[_Mapping[int, int]] = ..., topic_id: _Optional[bytes] = ..., filtered: bool = ..., skipped_records: _Optional[int] = ..., unreadable_records: _Optional[_Iterable[_Union[UnreadableRecord, _Mapping]]] = ..., epochs: _Optional[_Mapping[int, OffsetAndEpoch]] = ...) -> None: ...
 
 class ReceiveRequest(_message.Message):
-    __slots__ = ["compact", "decode", "group", "lock_ms", "max_message_bytes", "max_records", "queues", "topics", "wait_ms"]
+    __slots__ = ["compact", "decode", "group", "lock_ms", "max_message_bytes", "max_records", "queues", "topics", "wait_ms", "worker_id"]
     COMPACT_FIELD_NUMBER: _ClassVar[int]
     DECODE_FIELD_NUMBER: _ClassVar[int]
     GROUP_FIELD_NUMBER: _ClassVar[int]
@@ -326,6 +328,7 @@ class ReceiveRequest(_message.Message):
     QUEUES_FIELD_NUMBER: _ClassVar[int]
     TOPICS_FIELD_NUMBER: _ClassVar[int]
     WAIT_MS_FIELD_NUMBER: _ClassVar[int]
+    WORKER_ID_FIELD_NUMBER: _ClassVar[int]
     compact: bool
     decode: bool
     group: str
@@ -335,7 +338,8 @@ class ReceiveRequest(_message.Message):
     queues: _containers.RepeatedScalarFieldContainer[str]
     topics: _containers.RepeatedScalarFieldContainer[str]
     wait_ms: int
-    def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., max_records: _Optional[int] = ..., wait_ms: _Optional[int] = ..., lock_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., compact: bool = ..., queues: _Optional[_Iterable[str]] = ..., decode: bool = ...) -> None: ...
+    worker_id: int
+    def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., max_records: _Optional[int] = ..., wait_ms: _Optional[int] = ..., lock_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., compact: bool = ..., queues: _Optional[_Iterable[str]] = ..., decode: bool = ..., worker_id: _Optional[int] = ...) -> None: ...
 
 class ReceiveResponse(_message.Message):
     __slots__ = ["records", "warnings"]

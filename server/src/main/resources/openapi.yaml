@@ -1312,6 +1312,16 @@ components:
         entries: {type: array, items: {$ref: "#/components/schemas/KeyValue"}}
         revision: {type: integer, format: int64}
         more: {type: boolean}
+        holders: {type: array, items: {$ref: "#/components/schemas/LockHolder"}, description: With locks_only; one for each entry that holds its lock now.}
+    LockHolder:
+      type: object
+      required: [key, principal, host, client_id, acquired_time_ms]
+      properties:
+        key: {type: string}
+        principal: {type: string, description: The creator of its lease.}
+        host: {type: string, description: Empty if the lease was created below feature level 18.}
+        client_id: {type: string}
+        acquired_time_ms: {type: integer, format: int64, description: 0 if the lock was granted below feature level 18.}
     KeyChange:
       type: object
       required: [revision, existed]
@@ -1975,6 +1985,8 @@ components:
         source: {type: string, description: The topic that the queue is bound to.}
         filter: {type: string}
         paused: {type: boolean}
+        topic_id: {type: string, description: A queue that is created again has another one.}
+        dead_letter_topic_id: {type: string, description: Empty without DESCRIBE on that topic.}
         workers: {type: array, items: {$ref: "#/components/schemas/QueueWorker"}}
         oldest_dead_letters: {type: array, items: {$ref: "#/components/schemas/DeadLetterId"}}
         share_partitions: {type: array, items: {$ref: "#/components/schemas/SharePartition"}}
@@ -2006,6 +2018,7 @@ components:
         client_id: {type: string}
         host: {type: string}
         last_request_age_ms: {type: integer, format: int64}
+        worker_id: {type: integer, format: int64, description: Tells the workers of one host apart. 0 over HTTP.}
         names_source: {type: boolean, description: It would go on reading the source if the queue were deleted.}
     DeadLetterId:
       type: object
@@ -2013,6 +2026,7 @@ components:
       properties:
         partition: {type: integer, description: Required if the dead-letter topic has several.}
         offset: {type: integer, format: int64, description: In the dead-letter topic.}
+        topic_id: {type: string, description: In a request only. It fails unless the dead-letter topic has this id.}
     RedrivenDeadLetter:
       type: object
       required: [redriven]
@@ -2026,6 +2040,7 @@ components:
         offset: {type: integer, format: int64}
         dead_letter: {type: boolean, description: The offset is one of the dead-letter topic.}
         topic: {type: string, description: For a bound queue; the topic that has the job. By default its source.}
+        topic_id: {type: string, description: The request fails unless the record's topic has this id.}
     CancelledJob:
       type: object
       required: [cancelled, locked]

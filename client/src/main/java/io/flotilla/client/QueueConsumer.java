@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -92,6 +93,7 @@ public final class QueueConsumer implements AutoCloseable {
         this.subscription = QueueSubscription.newBuilder()
                 .setGroup(values.text(ConsumerConfig.GROUP_ID))
                 .setReportsIdle(true)
+                .setWorkerId(ThreadLocalRandom.current().nextInt())
                 .setPrefetch(
                         values.text(PREFETCH_RECORDS).isEmpty() ? 0 : (int) values.number(PREFETCH_RECORDS, 1, 10_000))
                 .setLockMs(

@@ -348,7 +348,7 @@ final class PendingReceive {
     }
 
     private QueueWorker worker(String group) {
-        QueueWorker worker = ShareWorkers.worker(caller);
+        QueueWorker worker = ShareWorkers.worker(caller, request.getWorkerId());
         return request.getTopicsList().contains(Queues.source(context.image().get(), group))
                 ? worker.toBuilder().setNamesSource(true).build()
                 : worker;

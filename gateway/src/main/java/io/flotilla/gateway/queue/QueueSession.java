@@ -188,6 +188,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 .setMaxMessageBytes(given.getMaxMessageBytes())
                 .setCompact(given.getCompact())
                 .setDecode(given.getDecode())
+                .setWorkerId(given.getWorkerId())
                 .build();
         queues.check(receive, caller);
         int groupLockMs =

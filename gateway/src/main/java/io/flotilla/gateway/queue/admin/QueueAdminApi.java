@@ -177,7 +177,11 @@ public final class QueueAdminApi {
         var queue = DescribeQueueResponse.newBuilder()
                 .setName(topic.name())
                 .setPartitions(topic.partitions().size())
+                .setTopicId(topic.id().toString())
                 .setReplicationFactor(replicationFactor(topic));
+        call.deadLetterTopic()
+                .filter(letters -> call.allows(AclOperation.DESCRIBE, Resource.topic(letters.name())))
+                .ifPresent(letters -> queue.setDeadLetterTopicId(letters.id().toString()));
         if (call.allows(AclOperation.DESCRIBE_CONFIGS, Resource.topic(topic.name()))) {
             queue.putAllConfigs(topic.configs());
         }
@@ -298,7 +302,7 @@ public final class QueueAdminApi {
             topic.requireWritable();
             var letter = QueueRecord.of(
                     call,
-                    call.requireDeadLetterTopic(),
+                    QueueCall.checkId(call.requireDeadLetterTopic(), request.getTopicId()),
                     request.hasPartition() ? request.getPartition() : null,
                     request.hasOffset() ? request.getOffset() : null);
             return new QueueRedrive(call, queues, publish, redrives, topic)
@@ -319,7 +323,7 @@ public final class QueueAdminApi {
                         : topicOfJob(call, jobs, request))
                 .thenApply(topic -> QueueRecord.of(
                         call,
-                        topic,
+                        QueueCall.checkId(topic, request.getTopicId()),
                         request.hasPartition() ? request.getPartition() : null,
                         request.hasOffset() ? request.getOffset() : null))
                 .thenCompose(QueueRecord::cancel)

@@ -186,12 +186,8 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
      * @param givenId the topic id of that response; may be empty
      */
     CompletableFuture<List<Long>> endOffsets(TopicImage topic, List<Long> given, String givenId) {
-        if (!givenId.isEmpty() && !givenId.equals(topic.id().toString())) {
-            throw error(
-                    ErrorCode.RESOURCE_NOT_FOUND,
-                    "topic_id is not that of '" + topic.name()
-                            + "', so the queue may have been created again; start over");
-        } else if (given.size() > topic.partitions().size() || given.stream().anyMatch(offset -> offset < 0)) {
+        checkId(topic, givenId);
+        if (given.size() > topic.partitions().size() || given.stream().anyMatch(offset -> offset < 0)) {
             throw error(
                     ErrorCode.INVALID_REQUEST,
                     "end_offsets do not match topic '" + topic.name() + "'; pass those of the last response, or none");
@@ -201,6 +197,17 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
                 .thenApply(ends -> given.isEmpty()
                         ? List.copyOf(ends)
                         : Streams.zip(given.stream(), ends.stream(), Long::min).toList());
+    }
+
+    /** Returns the topic. Throws if the request means an earlier one of its name, which had other records. */
+    static TopicImage checkId(TopicImage topic, String givenId) {
+        if (!givenId.isEmpty() && !givenId.equals(topic.id().toString())) {
+            throw error(
+                    ErrorCode.RESOURCE_NOT_FOUND,
+                    "topic_id is not that of '" + topic.name()
+                            + "', so the queue may have been created again; start over");
+        }
+        return topic;
     }
 
     /** By partition. */

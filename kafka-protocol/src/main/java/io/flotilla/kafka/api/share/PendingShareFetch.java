@@ -126,7 +126,7 @@ final class PendingShareFetch {
                 caller.principal(),
                 0);
         CompletableFuture<AcquireResult> next =
-                context.shares().acquire(session.group, remaining, params, waitMs, caller);
+                context.shares().acquire(session.group, session.memberId, remaining, params, waitMs, caller);
         acquiring = next;
         then(next.exceptionally(cancelled -> new AcquireResult(null, null, Map.of())), this::onAcquired);
     }

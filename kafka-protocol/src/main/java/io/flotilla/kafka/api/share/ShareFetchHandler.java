@@ -189,7 +189,8 @@ public final class ShareFetchHandler {
     }
 
     private Lookup create(Key key) {
-        ShareSession session = sessions.open(key, connection, () -> new ShareSession(key.group(), context));
+        ShareSession session =
+                sessions.open(key, connection, () -> new ShareSession(key.group(), key.member(), context));
         return session != null
                 ? Lookup.of(session)
                 : limitReached(

@@ -19,6 +19,7 @@ final class ShareSession {
     private static final int PARTITION_BYTES = 224;
 
     final String group;
+    final String memberId;
 
     /** Stands for the member in its locks. It is unique, so that no other session can end them. */
     final String owner = UUID.randomUUID().toString();
@@ -46,8 +47,9 @@ final class ShareSession {
 
     private boolean closed;
 
-    ShareSession(String group, KafkaContext context) {
+    ShareSession(String group, String memberId, KafkaContext context) {
         this.group = group;
+        this.memberId = memberId;
         this.context = context;
     }
 

@@ -93,7 +93,7 @@ final class QueueAdminRoutes {
         AdminRoutes.readBody(
                 call,
                 body,
-                List.of("partition", "offset"),
+                List.of("partition", "offset", "topic_id"),
                 () -> call.respondWith(
                         () -> api(call).redriveOne(body.setName(call.resource()).build(), call.caller())));
     }
@@ -103,7 +103,7 @@ final class QueueAdminRoutes {
         AdminRoutes.readBody(
                 call,
                 body,
-                List.of("partition", "offset", "dead_letter", "topic"),
+                List.of("partition", "offset", "dead_letter", "topic", "topic_id"),
                 () -> call.respondWith(
                         () -> api(call).cancel(body.setName(call.resource()).build(), call.caller())));
     }

@@ -13,16 +13,19 @@ import io.flotilla.client.Admin;
 import io.flotilla.client.DeadLetterId;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.QueueAdmin;
+import io.flotilla.client.QueueConsumer;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.record.share.DeadLetterHeaders;
 import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.AcknowledgeResult;
 import io.flotilla.proto.v1.AcknowledgeType;
+import io.flotilla.proto.v1.CancelJobRequest;
 import io.flotilla.proto.v1.DescribeQueueRequest;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.QueuesServiceGrpc;
 import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.ReceivedRecord;
+import io.flotilla.proto.v1.RedriveDeadLetterRequest;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.TransactRequest;
 import io.flotilla.system.support.InProcessCluster;
@@ -212,6 +215,32 @@ class QueueOperationsTest {
     }
 
     @Test
+    void requestWithTheTopicIdOfADeletedQueueSparesTheLetterOfItsSuccessor() {
+        var stub = QueuesServiceGrpc.newBlockingStub(channel);
+        var describe = DescribeQueueRequest.newBuilder().setName("again").build();
+        queues.createQueue("again", 1, 1, Map.of());
+        String oldId = stub.describeQueue(describe).getDeadLetterTopicId();
+        queues.deleteQueue("again");
+        queues.createQueue("again", 1, 1, Map.of());
+        produce("again.dlq", "letter");
+        var redrive = RedriveDeadLetterRequest.newBuilder()
+                .setName("again")
+                .setOffset(0)
+                .setTopicId(oldId);
+        var cancel = CancelJobRequest.newBuilder()
+                .setName("again")
+                .setDeadLetter(true)
+                .setOffset(0)
+                .setTopicId(oldId);
+
+        assertThatThrownBy(() -> stub.redriveDeadLetter(redrive.build())).hasMessageContaining("created again");
+        assertThatThrownBy(() -> stub.cancelJob(cancel.build())).hasMessageContaining("created again");
+
+        cancel.setTopicId(stub.describeQueue(describe).getDeadLetterTopicId());
+        assertThat(stub.cancelJob(cancel.build()).getCancelled()).isTrue();
+    }
+
+    @Test
     void letterThatTheQueueRefusesStays() {
         fill("tight");
         produce("tight.dlq", "letter");
@@ -279,6 +308,31 @@ class QueueOperationsTest {
         assertThat(queues.listWorkers("crew"))
                 .map(worker -> worker.protocol() + " " + worker.clientId() + "@" + worker.host())
                 .containsExactly("Kafka mailer@127.0.0.1", "gRPC @127.0.0.1");
+    }
+
+    @Test
+    void workersWithOneHostAndClientIdAreListedApart() {
+        queues.createQueue("twins", 1, 1, Map.of());
+        for (int i = 0; i < 2; i++) {
+            try (var consumer = new QueueConsumer(CLUSTER.config(Map.of()))) {
+                consumer.subscribe(List.of("twins"));
+                for (String job : List.of("first", "second")) {
+                    produce("twins", job);
+                    consumer.acknowledge(consumer.poll(TIMEOUT).getFirst());
+                }
+            }
+            produce("twins", "third");
+            Map<String, Object> config =
+                    Map.of("bootstrap.servers", CLUSTER.address(1), "group.id", "twins", "client.id", "mailer");
+            try (var consumer = new KafkaShareConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+                consumer.subscribe(List.of("twins"));
+                assertThat(consumer.poll(TIMEOUT)).isNotEmpty();
+                consumer.commitSync();
+            }
+        }
+        assertThat(queues.listWorkers("twins"))
+                .map(worker -> worker.protocol())
+                .containsExactlyInAnyOrder("gRPC", "gRPC", "Kafka", "Kafka");
     }
 
     private void fill(String queue) {

@@ -100,7 +100,12 @@ public record KafkaShareApi(
 
     /** See {@link SharePartitionManager#acquire}. The ACLs are checked again after the wait. */
     public CompletableFuture<AcquireResult> acquire(
-            String group, Collection<PartitionId> wanted, AcquireParams params, int waitMs, CallContext caller) {
+            String group,
+            String memberId,
+            Collection<PartitionId> wanted,
+            AcquireParams params,
+            int waitMs,
+            CallContext caller) {
         Map<TopicId, Optional<FlotillaError>> denials = new TreeMap<>();
         Map<PartitionId, FlotillaError> errors = new TreeMap<>();
         List<PartitionId> allowed = new ArrayList<>();
@@ -109,7 +114,7 @@ public record KafkaShareApi(
                     .ifPresentOrElse(error -> errors.put(id, error), () -> allowed.add(id));
         }
         if (!allowed.isEmpty()) {
-            workers.onRequest(group, ShareWorkers.worker("Kafka", caller));
+            workers.onRequest(group, ShareWorkers.worker("Kafka", caller, memberId.hashCode()));
         }
         CompletableFuture<AcquireResult> acquired = partitions.acquire(group, allowed, params, waitMs);
         var result = new CompletableFuture<AcquireResult>();

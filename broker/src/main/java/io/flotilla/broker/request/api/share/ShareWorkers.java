@@ -38,15 +38,16 @@ public final class ShareWorkers {
     }
 
     /** A client of the gateway. */
-    public static QueueWorker worker(CallContext caller) {
-        return worker(caller.listener().equals(CallContext.HTTP_LISTENER) ? "HTTP" : "gRPC", caller);
+    public static QueueWorker worker(CallContext caller, int workerId) {
+        return worker(caller.listener().equals(CallContext.HTTP_LISTENER) ? "HTTP" : "gRPC", caller, workerId);
     }
 
-    static QueueWorker worker(String protocol, CallContext caller) {
+    static QueueWorker worker(String protocol, CallContext caller, int workerId) {
         return QueueWorker.newBuilder()
                 .setProtocol(protocol)
                 .setClientId(Ascii.truncate(caller.clientId(), NAME_CHARS_MAX, "..."))
                 .setHost(caller.host())
+                .setWorkerId(workerId)
                 .build();
     }
 
