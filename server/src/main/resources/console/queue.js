@@ -3,50 +3,46 @@ import { get, request, url } from "./api.js";
 import { Chart } from "./chart.js";
 import { cell } from "./decoded.js";
 import { Decoding } from "./decoding.js";
-import { Alert, badge, button, card, div, fill, muted } from "./dom.js";
-import { duration, time } from "./format.js";
+import { Alert, announce, button, card, div, fill, h, href, muted } from "./dom.js";
+import { duration, plural, time } from "./format.js";
 import { deleteLetter, deleteQueue, editQueue, purgeQueue, redriveQueue, retryLetter } from "./queue-dialogs.js";
 import { isFiltered, perSecond, RateMeter } from "./queue-rates.js";
 import { failureReason, publish, showRecord } from "./record.js";
-import { Progress, Routing } from "./share-group.js";
+import { pauseControls, Progress, reporter, Routing } from "./share-group.js";
 import { Table } from "./table.js";
 
 /** @import {Page} from "./page.js" */
 /** @import {StoredRecord} from "./reader.js" */
 /** @import {SharePartition, Summary} from "./share-group.js" */
-/** @typedef {{protocol: string, client_id: string, host: string, last_request_age_ms: number}} Worker */
+/** @typedef {{protocol: string, client_id: string, host: string, worker_id: number, last_request_age_ms: number}} Worker */
 /** @typedef {{partition: number, offset: number}} LetterId */
-/** @typedef {Summary & {name: string, source: string, filter: string, paused: boolean, partitions: number, configs: Record<string, string>, share_partitions: SharePartition[], workers: Worker[], oldest_dead_letters: LetterId[]}} Queue */
+/** @typedef {StoredRecord & {topic_id: string}} Letter */
+/** @typedef {Summary & {name: string, topic_id: string, dead_letter_topic_id: string, source: string, filter: string, paused: boolean, partitions: number, configs: Record<string, string>, share_partitions: SharePartition[], workers: Worker[], oldest_dead_letters: LetterId[]}} Queue */
+
+/** Builds the page again, which closes its dialogs. @param {Page} page */
+export const reopen = (page) => page.signal.aborted || dispatchEvent(new Event("hashchange"));
 
 /** Returns the function that loads the page. @param {Page} page @param {string} name @param {HTMLElement} actions */
 export function showQueue(page, name, actions) {
   /** @type {Queue | undefined} */
   let latest;
-  const outcome = new Alert();
-  /** @param {string} text */
-  const report = (text) => (outcome.show(text, "good"), page.refresh());
+  const report = reporter(page);
   const progress = new Progress("Dead letters");
   const routing = new Routing();
   /** @type {Table<[string, string]>} */
   const configs = new Table([["Key", ([key]) => key, "key"], ["Value", ([, value]) => value]], "");
   const edit = Object.assign(button("Edit queue", () => latest && editQueue(latest, report)), { disabled: true });
-  /** @param {"pause" | "resume"} verb @param {string} done */
-  const change = (verb, done) => request("POST", url(["queues", name, verb])).then(() => report(done), (error) => outcome.show(error));
-  const paused = badge("warn", "paused");
-  const pause = button("Pause", () => change("pause", "Paused the queue. Workers get no more jobs, and failures use up no attempts."));
-  const resume = button("Resume", () => change("resume", "Resumed the queue."), "primary");
-  paused.hidden = pause.hidden = resume.hidden = true;
+  const pause = pauseControls(name, (paused) => request("POST", url(["queues", name, paused ? "pause" : "resume"])), report);
   fill(
     actions,
-    div("row centered", paused, pause, resume),
+    pause.element,
     button("Publish job", () => publish(name, latest?.source ? `The job bypasses the filter, and reaches no other reader of ${latest.source}.` : "")),
     edit,
-    button("Redrive dead letters", () => redriveQueue(name, report)),
-    button("Purge jobs", () => purgeQueue(name, "job", report, latest?.source), "danger"),
-    button("Purge dead letters", () => purgeQueue(name, "dead letter", report), "danger"),
+    button("Redrive dead letters", () => redriveQueue(name, report, latest)),
+    button("Purge jobs", () => purgeQueue(name, "job", report, latest), "danger"),
+    button("Purge dead letters", () => purgeQueue(name, "dead letter", report, latest), "danger"),
     button("Delete queue", () => deleteQueue(name, latest?.source), "danger"),
   );
-  actions.onclick = () => outcome.show(null);
   const letters = oldestLetters(page, name, () => latest, report);
   const charts = rateCharts();
   /** @type {Table<Worker>} */
@@ -57,13 +53,19 @@ export function showQueue(page, name, actions) {
       ["Protocol", (worker) => worker.protocol],
       ["Last request", (worker) => `${duration(worker.last_request_age_ms)} ago`, "number"],
     ],
-    "No worker has asked for a job in the last 5 minutes.",
+    "",
     10,
   );
-  page.add(outcome.element, routing.element, progress.totals, charts.element, letters, card("Workers", workers.element), progress.partitions, card("Configs", configs.element));
+  page.add(routing.element, progress.totals, charts.element, letters, card("Workers", workers.element), progress.partitions, card("Configs", configs.element));
   return async () => {
     /** @type {Queue} */
-    const queue = (latest = await get(["queues", name], { details: "true" }));
+    const queue = await get(["queues", name], { details: "true" });
+    if (latest && latest.topic_id !== queue.topic_id) {
+      reopen(page);
+      announce(`Queue ${name} was deleted and created again.`);
+      return;
+    }
+    latest = queue;
     const seesGroupConfigs = Object.keys(queue.configs).some((key) => key.startsWith("share."));
     progress.show(queue, queue.share_partitions, queue.configs["errors.deadletterqueue.topic.name"] ?? (seesGroupConfigs ? "" : undefined));
     const denied = [!("retention.share.groups" in queue.configs) && "the topic", !seesGroupConfigs && "the group"].filter(Boolean).join(" and ");
@@ -71,10 +73,10 @@ export function showQueue(page, name, actions) {
     configs.show(Object.entries(queue.configs).sort());
     routing.show(queue, queue.share_partitions, seesGroupConfigs);
     edit.disabled = false;
-    pause.hidden = queue.paused;
-    paused.hidden = resume.hidden = !queue.paused;
+    pause.show(queue.paused);
     charts.add(queue);
-    workers.show(queue.workers.sort((a, b) => `${a.client_id} ${a.host}`.localeCompare(`${b.client_id} ${b.host}`)));
+    workers.empty = queue.depth === undefined ? "A partition's leader is not responding, so the workers are unknown." : "No worker has asked for a job in the last 5 minutes.";
+    workers.show(queue.workers.sort((a, b) => `${a.client_id} ${a.host}`.localeCompare(`${b.client_id} ${b.host}`) || a.worker_id - b.worker_id));
     if (letters.hidden && queue.dead_letters) page.refresh();
     letters.hidden = !queue.dead_letters;
   };
@@ -107,36 +109,47 @@ function oldestLetters(page, queue, latest, report) {
   let views;
   /** As the user has chosen for the topic that the jobs come from. */
   const decoding = () => (views ??= new Decoding(latest()?.source || queue, () => {}));
-  /** @type {Table<StoredRecord>} */
+  /** @type {Table<Letter>} */
   const table = new Table(
     [
       ["Offset", (letter) => letter.offset, "number"],
       ["Failed at", (letter) => time(letter.timestamp_ms), "nowrap"],
-      ["Reason", failureReason, "key"],
-      ["Value", (letter) => cell(topic, letter, "value", decoding()), "wide"],
-      ["", (letter) => button("Open", () => showRecord(topic, letter, decoding()), "link"), "number"],
-      ["", (letter) => button("Retry", () => retryLetter(queue, letter, report), "link"), "number"],
-      ["", (letter) => button("Delete", () => deleteLetter(queue, letter, report), "link"), "number"],
+      ["Reason", failureReason, "reason"],
+      ["Value", (letter) => cell(topic, letter, "value", decoding()), "key"],
+      ["", buttons, "actions"],
     ],
     "No dead letters.",
   );
-  const element = card("Oldest dead letters", alert.element, table.element);
+  /** @param {Letter} letter */
+  function buttons(letter) {
+    return div(
+      "row pager",
+      button("Open", () => showRecord(topic, letter, decoding()), "link"),
+      button("Retry", () => retryLetter(queue, letter, report), "link"),
+      button("Delete", () => deleteLetter(queue, letter, report), "link"),
+    );
+  }
+  const others = h("span");
+  const more = h("p", { className: "muted", hidden: true }, others, h("a", { href: href("topics", topic, "records") }, topic), ".");
+  const element = card("Oldest dead letters", alert.element, table.element, more);
   element.hidden = true;
-  /** @type {StoredRecord[]} */
+  /** @type {Letter[]} */
   let letters = [];
-  let shown = "";
   page.poll(async () => {
-    const ids = latest()?.oldest_dead_letters ?? [];
-    if (element.hidden || JSON.stringify(ids) === shown) return;
+    const described = latest();
+    if (element.hidden || !described) return;
+    const { oldest_dead_letters: ids, dead_letter_topic_id: topic_id, dead_letters: all = 0 } = described;
     const loaded = [];
     for (const { partition, offset } of ids) {
       /** @param {StoredRecord} letter */
       const matches = (letter) => letter.partition === partition && letter.offset === offset;
       const query = { partition: String(partition), offset: String(offset), max_records: "1", encoding: "base64", decode: "true" };
-      loaded.push(letters.find(matches) ?? (await get(["topics", topic, "records"], query)).records.find(matches));
+      const letter = letters.find((known) => known.topic_id === topic_id && matches(known)) ?? (await get(["topics", topic, "records"], query)).records.find(matches);
+      if (letter) loaded.push({ ...letter, topic_id });
     }
-    table.show((letters = loaded.filter(Boolean)));
-    shown = JSON.stringify(ids);
+    table.show((letters = loaded));
+    more.hidden = all <= letters.length;
+    others.textContent = `${plural(all - letters.length, "more dead letter")} can be read in topic `;
   }, alert);
   return element;
 }

@@ -1,11 +1,11 @@
 // Lists queues and other share groups, and chooses the page for one of them.
 import { get, getPartial } from "./api.js";
 import { button, div, link, muted } from "./dom.js";
-import { known } from "./format.js";
+import { count, known } from "./format.js";
 import { showGroupList } from "./group-list.js";
 import { createQueue } from "./queue-dialogs.js";
 import { isFiltered, perSecond, RateMeter } from "./queue-rates.js";
-import { showQueue } from "./queue.js";
+import { reopen, showQueue } from "./queue.js";
 import { age, showShareGroup, stateBadges, summarize } from "./share-group.js";
 
 /** @import {Page} from "./page.js" */
@@ -27,6 +27,9 @@ async function list() {
 /** @param {Row} row */
 const type = ({ isQueue, source }) => (source ? div("", "queue, bound to ", link("topics", source)) : isQueue ? "queue" : "share group");
 
+/** The depth is unknown if a leader is silent, and that leader may know other workers. @param {Row} row */
+const workerCount = ({ workers, depth }) => (depth !== undefined ? known(workers?.length) : workers?.length ? `≥ ${count(workers.length)}` : "unknown");
+
 /** @param {Page} page */
 export function showQueues(page) {
   /** @type {import("./table.js").Column<Row>[]} */
@@ -38,13 +41,13 @@ export function showQueues(page) {
     ["Dead letters", (row) => known(row.dead_letters) + (!row.isQueue && row.dead_letters ? " in total" : ""), "number"],
     ["Published", (row) => div("", perSecond(row.rates?.[0]), isFiltered(row) && muted(" before the filter")), "number"],
     ["Finished", (row) => perSecond(row.rates?.[1]), "number"],
-    ["Workers", (row) => (row.isQueue ? known(row.workers?.length) : "–"), "number"],
+    ["Workers", (row) => (row.isQueue ? workerCount(row) : "–"), "number"],
   ];
   /** @type {Map<string, RateMeter>} */
   const meters = new Map();
   /** @param {string} name */
   async function describeQueue(name) {
-    const queue = await get(["queues", name]);
+    const queue = await get(["queues", name], { details: "true" });
     const meter = meters.get(name) ?? new RateMeter();
     meters.set(name, meter);
     meter.sample(queue);
@@ -53,12 +56,13 @@ export function showQueues(page) {
   showGroupList(page, {
     title: "Queues",
     section: "queues",
-    action: button("Create queue", createQueue, "primary"),
+    action: button("Create queue", () => createQueue(), "primary"),
     empty: "There are no queues yet. Create one to start.",
     columns,
     list,
     describe: ({ group, isQueue }) => (isQueue ? describeQueue(group) : get(["share-groups", group]).then(summarize)),
   });
+  page.add(muted("A worker counts for 5 minutes after its last request for jobs."));
 }
 
 /** @param {Page} page @param {string} name */
@@ -66,9 +70,15 @@ export function showQueueOrGroup(page, name) {
   const actions = div("row");
   /** @type {(() => Promise<void>) | undefined} */
   let load;
+  let isQueue = false;
   page.start(name, actions);
   page.poll(async () => {
-    load ??= ((await listQueues()).some((queue) => queue.name === name) ? showQueue : showShareGroup)(page, name, actions);
-    await load();
+    // A share group can become a queue. The change waits for an open dialog, which may have the warnings about it.
+    if (!load || !(isQueue || document.querySelector("dialog[open]"))) {
+      isQueue = (await listQueues()).some((queue) => queue.name === name);
+      if (isQueue && load) return reopen(page);
+    }
+    load ??= (isQueue ? showQueue : showShareGroup)(page, name, actions);
+    return load();
   });
 }

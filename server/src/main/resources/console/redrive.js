@@ -1,5 +1,5 @@
 import { get, request, url } from "./api.js";
-import { dialog, div, field, fill, h, previewDialog } from "./dom.js";
+import { announce, dialog, div, field, fill, h, previewDialog } from "./dom.js";
 import { count, plural } from "./format.js";
 
 /** @typedef {{first_offset: number, next_offset: number, end_offset: number, reopened: number, gone_offsets: number[]}} Result */
@@ -10,9 +10,9 @@ const OFFSETS_MAX = 100_000;
 
 /**
  * Retries the failed records that wait in a group for lack of a dead-letter topic.
- * @param {string} group @param {(outcome: string, tone: import("./dom.js").Tone) => void} report
+ * @param {string} group @param {() => void} refresh
  */
-export function retryFailed(group, report) {
+export function retryFailed(group, refresh) {
   const effect = "Delivers them to this group again, with all their attempts. The filter tests the unreadable ones again. Other groups see nothing.";
   dialog(`Retry the failed records of ${group}`, [h("p", {}, effect)], {
     label: "Retry",
@@ -20,7 +20,8 @@ export function retryFailed(group, report) {
       const { reopened, skipped, unreadable } = await request("POST", url(["share-groups", group, "redrive"]), {});
       const finished = skipped ? ` The filter now skips ${plural(skipped, "record")}.` : "";
       const rest = unreadable ? ` The filter still cannot read ${plural(unreadable, "record")}.` : "";
-      report(`Retried ${plural(reopened, "record")}.${finished}${rest}`, unreadable ? "warn" : "good");
+      announce(`Retried ${plural(reopened, "record")}.${finished}${rest}`, unreadable ? "bad" : "good");
+      refresh();
     },
   });
 }
@@ -35,11 +36,12 @@ export function redrive(group, configuredTopic) {
   async function preview() {
     const name = topic.value.trim();
     const skips = skipGone.checked;
-    const plan = { topic: name, skips, steps: /** @type {Step[]} */ ([]), records: 0, gone: 0, left: 0 };
+    const { id, partitions } = await get(["topics", name]);
+    const plan = { topic: name, id, skips, steps: /** @type {Step[]} */ ([]), records: 0, gone: 0, left: 0 };
     /** @param {object} range @returns {Promise<Result>} */
     const dryRun = (range) => request("POST", target, { topic: name, dry_run: true, ...range });
     let covered = 0;
-    for (const { index: partition } of (await get(["topics", name])).partitions) {
+    for (const { index: partition } of partitions) {
       let { first_offset: offset, end_offset: end } = await dryRun({ partition, max_records: 1 });
       for (let stop = end; offset < stop && covered < OFFSETS_MAX; ) {
         const result = await dryRun({ partition, offset, max_records: Math.min(1000, stop - offset) });
@@ -80,6 +82,7 @@ export function redrive(group, configuredTopic) {
       );
     },
     async apply(plan) {
+      if ((await get(["topics", plan.topic])).id !== plan.id) throw new Error(`Topic ${plan.topic} was created again after the preview. Preview the redrive again.`);
       // A finished step is removed, so that a retry after an error does not repeat it.
       for (let [step] = plan.steps; step; [step] = plan.steps) {
         if (!plan.skips && (await request("POST", target, { topic: plan.topic, dry_run: true, ...step })).gone_offsets.length) {
@@ -91,6 +94,8 @@ export function redrive(group, configuredTopic) {
         Object.assign(step, { offset: next, max_records: step.offset + step.max_records - next });
         if (step.max_records <= 0) plan.steps.shift();
       }
+      return plan.records;
     },
+    done: (records) => `Redrove ${plural(records, "record")} to ${group}.`,
   });
 }

@@ -33,7 +33,15 @@ export function resetOffsets(group) {
   /** @param {Record<string, string>} query @returns {Promise<Offsets>} */
   const find = (query) => get(["topics", topic.value.trim(), "offsets"], { ...(partition.value && { partition: partition.value }), ...query });
 
-  async function preview() {
+  /** The group's offsets in a topic, by partition. @param {string} name */
+  async function committed(name) {
+    /** @type {Group} */
+    const { offsets } = await get(["groups", group.group]);
+    return new Map(offsets.filter((commit) => commit.topic === name).map((commit) => [commit.partition, commit.offset]));
+  }
+
+  /** @returns {Promise<Offsets>} */
+  async function newOffsets() {
     if (target.value === "time") return find({ timestamp_ms: String(new Date(time.value).getTime()) });
     if (target.value !== "offset") return find({ position: target.value });
     const wanted = Number(offset.value);
@@ -44,14 +52,26 @@ export function resetOffsets(group) {
 
   const fields = [field("Topic", topic), field("Partition", partition), field("Reset to", target), timeField, offsetField, table.element];
   previewDialog(`Reset the offsets of ${group.group}`, fields, {
-    preview,
-    show(found) {
+    async preview() {
+      const found = await newOffsets();
+      const current = await committed(found.topic);
+      return { found, rows: Object.entries(found.offsets).map(([index, to]) => ({ partition: Number(index), from: current.get(Number(index)), to })) };
+    },
+    show(plan) {
       timeField.hidden = !(time.required = target.value === "time");
       offsetField.hidden = !(offset.required = target.value === "offset");
-      const committed = new Map(group.offsets.filter((commit) => commit.topic === found?.topic).map((commit) => [commit.partition, commit.offset]));
-      table.show(Object.entries(found?.offsets ?? {}).map(([index, to]) => ({ partition: Number(index), from: committed.get(Number(index)), to })));
+      table.show(plan?.rows ?? []);
     },
-    apply: (found) => request("POST", url(["groups", group.group, "offsets"]), found),
+    async apply({ found, rows }) {
+      const current = await committed(found.topic);
+      // An attempt whose response was lost may have set the new offsets.
+      if (rows.some(({ partition, from, to }) => ![from, to].includes(current.get(partition)))) {
+        throw new Error("The group has committed since the preview, so nothing was changed. Preview the reset again.");
+      }
+      await request("POST", url(["groups", group.group, "offsets"]), found);
+      return found.topic;
+    },
+    done: (name) => `Reset the offsets of ${group.group} in ${name}.`,
   });
 }
 

@@ -1,8 +1,9 @@
 // The page of a share group, and the parts that a queue's page shares with it.
-import { get } from "./api.js";
+import { get, request, url } from "./api.js";
 import { Chart } from "./chart.js";
-import { Alert, badge, button, card, div, fill, h, href, link, muted, stat } from "./dom.js";
+import { announce, badge, button, card, div, fill, h, href, link, muted, stat } from "./dom.js";
 import { compact, count, duration, known, total } from "./format.js";
+import { bindGroup, editFilter } from "./queue-dialogs.js";
 import { redrive, retryFailed } from "./redrive.js";
 import { Table } from "./table.js";
 import { missingAcls } from "./user.js";
@@ -139,20 +140,51 @@ export class Routing {
   }
 }
 
+/** Confirms a change, and shows its effect. @param {import("./page.js").Page} page */
+export const reporter = (page) => (/** @type {string} */ outcome) => (announce(outcome), page.refresh());
+
+/** @param {string} name @param {(paused: boolean) => Promise<unknown>} send @param {(outcome: string) => void} report */
+export function pauseControls(name, send, report) {
+  /** @param {string} label @param {boolean} paused @param {string} done */
+  const control = (label, paused, done) =>
+    button(label, () => send(paused).then(() => report(done), (error) => announce(`${label} ${name}: ${error.message}`, "bad")), paused ? "" : "primary");
+  const pause = control("Pause", true, `Paused ${name}. Its workers get no more jobs, and failures use up no attempts.`);
+  const resume = control("Resume", false, `Resumed ${name}.`);
+  const state = badge("warn", "paused");
+  state.hidden = pause.hidden = resume.hidden = true;
+  /** @param {boolean} paused */
+  function show(paused) {
+    pause.hidden = paused;
+    state.hidden = resume.hidden = !paused;
+  }
+  return { element: div("row centered", state, pause, resume), show };
+}
+
 /** Returns the function that loads the page. @param {import("./page.js").Page} page @param {string} name @param {HTMLElement} actions */
 export function showShareGroup(page, name, actions) {
   let deadLetterTopic = "";
   const progress = new Progress("Dead-lettered");
   const routing = new Routing();
-  const outcome = new Alert();
-  const retry = button("Retry failed records", () => retryFailed(name, (text, tone) => (outcome.show(text, tone), page.refresh())), "primary");
-  retry.hidden = true;
-  fill(actions, retry, button("Redrive dead letters", () => redrive(name, deadLetterTopic)));
-  actions.onclick = () => outcome.show(null);
-  page.add(outcome.element, routing.element, progress.totals, progress.partitions);
+  const report = reporter(page);
+  /** @param {boolean} paused */
+  const setPaused = (paused) => request("POST", url(["groups", name, "configs"]), { changes: [{ key: "share.paused", value: paused ? "true" : undefined }] });
+  const pause = pauseControls(name, setPaused, report);
+  const retry = button("Retry failed records", () => retryFailed(name, () => page.refresh()), "primary");
+  let [filter, source] = ["", ""];
+  const edit = button("Edit filter", () => editFilter(name, filter, report));
+  const bind = button("Make it a queue", () => bindGroup(name, source, filter));
+  retry.hidden = edit.hidden = bind.hidden = true;
+  fill(actions, pause.element, retry, edit, button("Redrive dead letters", () => redrive(name, deadLetterTopic)), bind);
+  page.add(routing.element, progress.totals, progress.partitions);
   return async () => {
     /** @type {ShareGroup} */
     const group = await get(["share-groups", name]);
+    const topics = new Set(group.partitions.map(({ topic }) => topic));
+    [source = ""] = topics;
+    filter = group.filter ?? "";
+    bind.hidden = topics.size !== 1 || source === name;
+    edit.hidden = false;
+    pause.show(group.warnings.some((warning) => warningKind(warning) === "paused"));
     deadLetterTopic = group.dead_letter_topic ?? "";
     retry.hidden = deadLetterTopic !== "" || sum(group.partitions, "dead_lettering") === 0;
     routing.show(group, group.partitions, group.dead_letter_topic !== undefined);

@@ -3,6 +3,7 @@ import { showConfigs } from "./configs.js";
 import { button, card, confirmByName, h, href, link } from "./dom.js";
 import { known } from "./format.js";
 import { showPartitions } from "./partitions.js";
+import { createQueue } from "./queue-dialogs.js";
 import { publish } from "./record.js";
 import { showRecords } from "./records.js";
 import { showSchemas } from "./schemas.js";
@@ -35,12 +36,13 @@ function showConsumers(page, name) {
     [
       ["Group", (row) => link(row.type === "SHARE" ? "queues" : "groups", row.group)],
       ["Type", (row) => (row.type === "SHARE" ? "queue" : "consumer group")],
-      ["Members", (row) => row.members, "number"],
+      // Of a queue's workers, only Kafka's consumers are members.
+      ["Members", (row) => (row.type === "SHARE" && !row.members ? "–" : row.members), "number"],
       ["Lag, records", (row) => known(row.lag), "number"],
     ],
     "No group reads this topic.",
   );
-  page.add(card("", table.element));
+  page.add(card("", table.element, h("div", { className: "row pager" }, button("Bind a queue", () => createQueue(name)))));
   page.poll(
     async () => {
       const { groups, complete } = await get(["topics", name, "consumers"]);

@@ -298,7 +298,7 @@ test("a key is created, edited unless it has changed meanwhile, and deleted", as
   await cluster.api(entry, { value: "from another client" }, "PUT");
   await field("Value").fill("lost update");
   await click("Save");
-  await see("read it again");
+  await see("Another client has changed this key");
   await click("Close");
   await row("from another client").getByRole("button", { name: "Edit" }).click();
   await field("Value").fill('{"rate": 0.19}');
@@ -331,7 +331,7 @@ test("a lock is shown behind more keys than one listing holds", async () => {
     await Promise.all(Array.from({ length: 20 }, (_, j) => cluster.api(`kv/entry?key=/a/${i}-${j}`, { value: "v" }, "PUT")));
   }
   await page.getByPlaceholder("Filter by prefix").fill("");
-  await see("Load the following keys");
+  await see("Page 1");
   await row(/host-b\d+0$/).waitFor();
 });
 
