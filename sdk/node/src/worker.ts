@@ -104,7 +104,7 @@ function idOf(job: Job): string {
  * would release the jobs that are still running.
  */
 export class Worker implements Activity {
-  readonly #id = randomInt(2 ** 32);
+  readonly #id = randomInt(2 ** 31);
   readonly #stopping = newStop();
   readonly #finished = Promise.withResolvers<void>();
   readonly #renewed = new Map<string, { job: Job; lost: AbortController; lockedAt: number }>();

@@ -98,7 +98,7 @@ class Worker:
             lock_ms=to_ms(lock_duration),
             max_message_bytes=MESSAGE_BYTES_MAX,
             decode=decode,
-            worker_id=secrets.randbits(32),
+            worker_id=secrets.randbits(31),
         )
         self._request.MergeFrom(_subscription(to_list(names), topics))
         self._receiving = threading.Lock()

@@ -2018,7 +2018,7 @@ components:
         client_id: {type: string}
         host: {type: string}
         last_request_age_ms: {type: integer, format: int64}
-        worker_id: {type: integer, format: int64, description: Tells the workers of one host apart. 0 over HTTP.}
+        worker_id: {type: integer, description: Tells the workers of one host apart. 0 over HTTP.}
         names_source: {type: boolean, description: It would go on reading the source if the queue were deleted.}
     DeadLetterId:
       type: object
