@@ -72,6 +72,12 @@ public final class RecordDecoder {
                     ? null
                     : new Part(isKey, schema, bytes.substring(bytes.size() - rest.remaining()), false);
         }
+
+        /** Big-endian integers start with a zero byte. They are common as keys, and with 8 bytes as values. */
+        boolean mayBeNumber() {
+            return !namedByHeader
+                    && (isKey || (schema.guid() == null && SchemaKey.ID_BYTES + payload.size() == Long.BYTES));
+        }
     }
 
     private record Resolved(Part part, Lookup lookup) {}
@@ -110,8 +116,7 @@ public final class RecordDecoder {
         }
         return schemas.find(part.schema(), topic + (part.isKey() ? "-key" : "-value"))
                 .thenAccept(lookup -> {
-                    // Big-endian integers are common keys, and start with a zero byte.
-                    if (!part.isKey() || part.namedByHeader() || !lookup.maybePlain()) {
+                    if (!part.mayBeNumber() || !lookup.maybePlain()) {
                         parts.add(new Resolved(part, lookup));
                     }
                 });

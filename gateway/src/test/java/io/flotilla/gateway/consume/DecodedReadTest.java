@@ -82,6 +82,20 @@ class DecodedReadTest {
     }
 
     @Test
+    void anEightByteValueWithAnUnknownIdIsANumberIfValuesHaveNoSubject() {
+        registry.deleteSubject("orders-value");
+        append(framed(395, 1, 2, 3), framed(395, 1, 2));
+
+        assertThat(records(read(ReadRequest.newBuilder())))
+                .extracting(ConsumedRecord::getDecodeError)
+                .containsExactly("", "value: 395 does not exist");
+
+        registry.register("orders-value", 3, "\"int\"");
+        assertThat(records(read(ReadRequest.newBuilder())).get(0).getDecodeError())
+                .isEqualTo("value: 395 does not exist");
+    }
+
+    @Test
     void manyUnknownIdsDoNotHideALaterSchemaAndAreAskedForOnce() {
         IntStream.range(0, 40).forEach(i -> append(framed(100 + i / 2)));
         append(framed(1, 14));

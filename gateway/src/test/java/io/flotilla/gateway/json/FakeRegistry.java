@@ -41,6 +41,10 @@ public final class FakeRegistry implements SchemaSource {
         schemas.put(Integer.toString(id), schema);
     }
 
+    public void deleteSubject(String subject) {
+        schemas.remove(subject);
+    }
+
     /** Requests from now on wait for the result, and fail if it does. */
     public CompletableFuture<Boolean> pause() {
         available = new CompletableFuture<>();
