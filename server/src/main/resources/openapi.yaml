@@ -71,9 +71,14 @@ paths:
         - name: contains
           in: query
           description: >-
-            Returns only the records with this text in their key, value or a header, ignoring the case of ASCII letters.
+            Returns only the records with this text in their key, value or a header, ignoring the case of ASCII letters,
+            JSON's escapes, white space beside its punctuation, and the length of other white space.
             A page then ends after about 100,000 records or 32 MiB were searched, and may be empty. Not for a tail.
           schema: {type: string, minLength: 1, maxLength: 1024}
+        - name: include_binary
+          in: query
+          description: With contains, also returns each record whose key, value or header is not text, for a client that can decode it.
+          schema: {type: boolean, default: false}
         - name: filter
           in: query
           description: >-

@@ -1,6 +1,5 @@
 package io.flotilla.gateway.consume;
 
-import com.google.common.base.Ascii;
 import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
 import io.flotilla.gateway.stream.Limits;
@@ -14,8 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Bounds and meters what one page scans, including the records that its read's filter skips. Given a text, it keeps the
- * records whose key, value or a header contains it, ignoring the case of ASCII letters. Matching takes linear time
- * (Knuth-Morris-Pratt), because it runs on a loop that other streams share. Not thread-safe.
+ * records whose key, value or a header contains it, as {@link TextMatcher} decides. Not thread-safe.
  */
 public final class RecordSearch {
     private static final int TEXT_BYTES_MAX = 1_024;
@@ -25,34 +23,31 @@ public final class RecordSearch {
     /** The response that reaches this can add more. */
     private static final int UNREADABLE_MAX = 100;
 
-    private final byte[] text;
-
-    /** For each length of a partial match, the length of its longest proper prefix that is also its suffix. */
-    private final int[] fallback;
-
+    private final @Nullable TextMatcher text;
+    private final boolean includeBinary;
     private final LongConsumer onScannedBytes;
     private final List<UnreadableRecord> unreadable = new ArrayList<>();
     private long scannedRecords;
     private long scannedBytes;
     private long skippedRecords;
 
-    /** @param wanted null keeps every record */
-    public RecordSearch(@Nullable String wanted, LongConsumer onScannedBytes) {
-        this.text = ByteString.copyFromUtf8(wanted == null ? "" : Ascii.toLowerCase(wanted))
-                .toByteArray();
-        if ((wanted != null && text.length == 0) || text.length > TEXT_BYTES_MAX) {
-            throw Limits.invalid("query parameter contains has " + text.length + " bytes; use 1 to " + TEXT_BYTES_MAX);
+    /**
+     * @param wanted null keeps every record
+     * @param includeBinary also keeps a record with a part that is not text, for a caller that can decode it
+     */
+    public RecordSearch(@Nullable String wanted, boolean includeBinary, LongConsumer onScannedBytes) {
+        int bytes = wanted == null ? 1 : ByteString.copyFromUtf8(wanted).size();
+        if (bytes == 0 || bytes > TEXT_BYTES_MAX) {
+            throw Limits.invalid("query parameter contains has " + bytes + " bytes; use 1 to " + TEXT_BYTES_MAX);
         }
+        this.text = wanted == null ? null : new TextMatcher(wanted);
+        this.includeBinary = includeBinary;
         this.onScannedBytes = onScannedBytes;
-        this.fallback = new int[text.length + 1];
-        for (int length = 2; length <= text.length; length++) {
-            fallback[length] = extend(fallback[length - 1], text[length - 1]);
-        }
     }
 
     /** The response with only its matches. It ends after {@code matchesMax} of them, and so do its next offsets. */
     public ReadResponse filter(ReadResponse response, long matchesMax) {
-        if (text.length == 0) { // the page counts these bytes against the quota as it sends them
+        if (text == null) { // the page counts these bytes against the quota as it sends them
             scannedBytes += response.getSerializedSize();
         } else {
             onScanned(response.getSerializedSize());
@@ -127,23 +122,18 @@ public final class RecordSearch {
     }
 
     private boolean contains(@Nullable ByteString bytes) {
-        if (bytes == null) {
-            return false;
-        }
-        int matched = 0;
-        for (var all = bytes.iterator(); all.hasNext() && matched < text.length; ) {
-            byte next = all.nextByte();
-            matched = extend(matched, next >= 'A' && next <= 'Z' ? (byte) (next + 'a' - 'A') : next);
-        }
-        return matched == text.length;
+        return text == null
+                || (bytes != null && !bytes.isEmpty() && (text.isIn(bytes) || (includeBinary && isBinary(bytes))));
     }
 
-    /** The length of the partial match after one more byte. */
-    private int extend(int matched, byte next) {
-        int length = matched;
-        while (length > 0 && text[length] != next) {
-            length = fallback[length];
+    /** A line feed is also the first byte of most Protobuf messages. */
+    private static boolean isBinary(ByteString bytes) {
+        for (var all = bytes.iterator(); all.hasNext(); ) {
+            byte next = all.nextByte();
+            if (next >= 0 && next < ' ' && !TextMatcher.isSpace(next)) {
+                return true;
+            }
         }
-        return text[length] == next ? length + 1 : 0;
+        return bytes.byteAt(0) == '\n' || !bytes.isValidUtf8();
     }
 }

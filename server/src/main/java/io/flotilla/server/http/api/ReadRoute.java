@@ -35,6 +35,7 @@ final class ReadRoute {
             "cursor",
             "end_cursor",
             "contains",
+            "include_binary",
             "filter",
             "max_records",
             "encoding",
@@ -93,9 +94,11 @@ final class ReadRoute {
     /** The bytes that a search reads count against the caller's quota, although few of them are sent. */
     private static @Nullable RecordSearch search(ApiCall call) {
         String text = call.parameters().get("contains");
+        boolean includeBinary = call.choice("include_binary", "false", "true").equals("true");
         return text == null && !call.parameters().containsKey("filter")
                 ? null
-                : new RecordSearch(text, bytes -> call.recordQuota(QuotaKey.Type.CONSUMER_BYTE_RATE, bytes));
+                : new RecordSearch(
+                        text, includeBinary, bytes -> call.recordQuota(QuotaKey.Type.CONSUMER_BYTE_RATE, bytes));
     }
 
     /** Continues on a worker thread if the caller may read the topic, with memory charged for a cursor. */
