@@ -123,11 +123,34 @@ paths:
         - {name: end_cursor, in: query, description: The previous response's cursor; finds the next older records., schema: {type: string}}
         - {name: max_records, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 100}}
         - {name: max_bytes, in: query, description: Ends with the record that reaches this size., schema: {type: integer, minimum: 1, maximum: 33554432, default: 1048576}}
+        - {$ref: "#/components/parameters/max_offsets"}
         - {name: isolation_level, in: query, schema: {type: string, enum: [read_committed, read_uncommitted], default: read_committed}}
       responses:
         "200":
           description: Read the records with this cursor and end_cursor.
           content: {application/json: {schema: {$ref: "#/components/schemas/NewestRecords"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/topics/{topic}/oldest:
+    parameters:
+      - $ref: "#/components/parameters/topic"
+    get:
+      operationId: findOldestRecords
+      summary: Find the cursors between which the oldest records from a position lie
+      description: Merges the partitions by timestamp, taking each forwards. Without a position, it starts at the earliest records.
+      parameters:
+        - {$ref: "#/components/parameters/decode"}
+        - {name: partition, in: query, description: The default is all partitions., schema: {type: integer, minimum: 0}}
+        - {name: offset, in: query, description: Requires partition if the topic has several., schema: {type: integer, format: int64, minimum: 0}}
+        - {name: timestamp_ms, in: query, description: Start at the first record with this timestamp or a later one., schema: {type: integer, format: int64, minimum: 0}}
+        - {name: cursor, in: query, description: The previous response's end_cursor; finds the next newer records., schema: {type: string}}
+        - {name: max_records, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 100}}
+        - {name: max_bytes, in: query, description: Ends with the record that reaches this size., schema: {type: integer, minimum: 1, maximum: 33554432, default: 1048576}}
+        - {$ref: "#/components/parameters/max_offsets"}
+        - {name: isolation_level, in: query, schema: {type: string, enum: [read_committed, read_uncommitted], default: read_committed}}
+      responses:
+        "200":
+          description: Read the records with this cursor and end_cursor.
+          content: {application/json: {schema: {$ref: "#/components/schemas/OldestRecords"}}}
         default: {$ref: "#/components/responses/Failure"}
   /v1/topics/{topic}/producer-tokens:
     parameters:
@@ -1202,6 +1225,14 @@ components:
     password: {type: http, scheme: basic}
     token: {type: http, scheme: bearer, bearerFormat: JWT}
   parameters:
+    max_offsets:
+      name: max_offsets
+      in: query
+      description: >-
+        Replaces max_records and max_bytes, to find a large range without reading it. The partitions are cut at one time,
+        so that the range has at most this many offsets, and at least half as many unless it is the last. records then
+        counts offsets.
+      schema: {type: integer, minimum: 1}
     topic: {name: topic, in: path, required: true, schema: {type: string}}
     subject: {name: subject, in: path, required: true, description: "Write a slash as %2F.", schema: {type: string}}
     version: {name: version, in: path, required: true, description: "A number, or latest.", schema: {type: string}}
@@ -1835,7 +1866,17 @@ components:
         cursor: {type: string}
         end_cursor: {type: string}
         records: {type: integer, description: How many lie between the cursors. May be 0 before at_start.}
+        offsets_left: {type: integer, format: int64, description: How many offsets lie before cursor.}
         at_start: {type: boolean, description: Whether there are no older records.}
+    OldestRecords:
+      type: object
+      required: [cursor, end_cursor, records, offsets_left, at_end]
+      properties:
+        cursor: {type: string}
+        end_cursor: {type: string}
+        records: {type: integer, description: How many lie between the cursors. May be 0 before at_end.}
+        offsets_left: {type: integer, format: int64, description: How many offsets lie after end_cursor.}
+        at_end: {type: boolean, description: Whether there are no newer records now.}
     ConfigChanges:
       type: object
       required: [changes]

@@ -37,13 +37,14 @@ import org.jspecify.annotations.Nullable;
 public final class HttpApi {
     private static final String RECORDS = "/v1/topics/{topic}/records";
     private static final String NEWEST = "/v1/topics/{topic}/newest";
+    private static final String OLDEST = "/v1/topics/{topic}/oldest";
     private static final String TRANSACTIONS = "/v1/transactions";
     private static final String RECEIVE = "/v1/groups/{group}/receive";
     private static final String RECEIVE_JOBS = "/v1/receive";
     private static final String KEY = "/v1/kv/entry";
     private static final String KEYS = "/v1/kv/entries";
     private static final Set<String> UNDER_QUOTA =
-            Set.of(RECORDS, NEWEST, TRANSACTIONS, RECEIVE, RECEIVE_JOBS, KEY, KEYS);
+            Set.of(RECORDS, NEWEST, OLDEST, TRANSACTIONS, RECEIVE, RECEIVE_JOBS, KEY, KEYS);
 
     private final HttpApiConfig config;
     private final boolean broker;
@@ -84,7 +85,8 @@ public final class HttpApi {
         return List.of(
                 route("POST", RECORDS, List.of("encoding"), PublishRoutes::publish),
                 route("GET", RECORDS, ReadRoute.PARAMETERS, read::read),
-                route("GET", NEWEST, NewestRoute.PARAMETERS, NewestRoute::find),
+                route("GET", NEWEST, RangeRoute.NEWEST_PARAMETERS, RangeRoute::newest),
+                route("GET", OLDEST, RangeRoute.OLDEST_PARAMETERS, RangeRoute::oldest),
                 route("POST", "/v1/topics/{topic}/producer-tokens", List.of(), PublishRoutes::createToken),
                 route("POST", TRANSACTIONS, List.of("encoding"), PublishRoutes::transact),
                 route("POST", RECEIVE, QueueRoutes.PARAMETERS, call -> QueueRoutes.receive(call, longRequests)),

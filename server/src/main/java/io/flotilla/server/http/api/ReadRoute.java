@@ -71,7 +71,7 @@ final class ReadRoute {
             longRequests.add(exchange);
         }
         withTopic(call, request, topic -> {
-            Cursor end = endCursor(call, request, topic.id());
+            Cursor end = cursor(call, "end_cursor", request, topic.id());
             Cursor cursor = applyCursor(call, request, topic.id());
             if (tail) {
                 RecordTail sink = new RecordTail(
@@ -203,8 +203,8 @@ final class ReadRoute {
         return new Cursor(topic, partition, call.backend().topics().featureLevel());
     }
 
-    static @Nullable Cursor endCursor(ApiCall call, ReadRequest.Builder request, TopicId topic) {
-        String text = call.parameters().get("end_cursor");
+    static @Nullable Cursor cursor(ApiCall call, String parameter, ReadRequest.Builder request, TopicId topic) {
+        String text = call.parameters().get(parameter);
         return text == null ? null : decode(call, text, request, topic);
     }
 

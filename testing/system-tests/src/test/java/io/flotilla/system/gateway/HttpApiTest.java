@@ -203,6 +203,42 @@ class HttpApiTest {
     }
 
     @Test
+    void oldestRecordsAndRangesOfOffsetsFollowTheTimeAcrossPartitions() throws Exception {
+        String records = topic("oldest", 2);
+        post(
+                200,
+                2,
+                records,
+                IntStream.range(0, 30)
+                        .mapToObj(i -> "{'partition':%d,'timestamp_ms':%d,'value':'%d'}"
+                                .formatted(i % 5 / 4, RECENT_MS + i, i))
+                        .collect(Collectors.joining(",", "{'records':[", "]}")));
+        JsonNode first = get(3, "/v1/topics/oldest/oldest?max_records=2");
+        CLUSTER.admin().deleteRecords(Map.of(new TopicPartition("oldest", 0), 3L));
+
+        String after =
+                "/v1/topics/oldest/oldest?cursor=" + first.get("end_cursor").asText();
+        assertThat(between(records, get(2, after + "&max_records=3"))).containsExactlyInAnyOrder("3", "4", "5");
+        JsonNode timed = get(3, "/v1/topics/oldest/oldest?max_records=3&timestamp_ms=" + (RECENT_MS + 13));
+        assertThat(between(records, timed)).containsExactlyInAnyOrder("13", "14", "15");
+        assertThat(timed.get("offsets_left").asInt()).isEqualTo(14);
+        assertThat(timed.get("at_end").asBoolean()).isFalse();
+        assertThat(get(3, after).get("at_end").asBoolean()).isTrue();
+
+        assertThat(between(records, get(3, after + "&max_offsets=4")))
+                .hasSizeBetween(2, 4)
+                .contains("3", "4")
+                .isSubsetOf("3", "4", "5", "6");
+        assertThat(between(records, get(3, "/v1/topics/oldest/newest?max_offsets=4")))
+                .contains("29", "28")
+                .isSubsetOf("29", "28", "27", "26");
+        call(400, to(2, after + "&max_offsets=4&max_records=4"));
+        assertThat(call(400, to(2, "/v1/topics/oldest/oldest?partition=0&offset=99"))
+                        .toString())
+                .contains("use 3 to 24");
+    }
+
+    @Test
     void newestLargeRecordsAreEachFoundOnce() throws Exception {
         String records = topic("newest-large", 2);
         String padding = "x".repeat(900_000);

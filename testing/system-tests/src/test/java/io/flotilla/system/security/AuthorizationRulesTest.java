@@ -202,7 +202,7 @@ class AuthorizationRulesTest {
             authenticated: GET /v1/openapi.yaml, GET /v1/cluster, GET /v1/principal
             topic.ALTER: POST /v1/topics/{topic}/partitions
             topic.ALTER_CONFIGS: POST /v1/topics/{topic}/configs
-            topic.READ: GET /v1/topics/{topic}/newest
+            topic.READ: GET /v1/topics/{topic}/newest, GET /v1/topics/{topic}/oldest
             topic.DESCRIBE: GET /v1/topics/{topic}/consumers
             topic.DESCRIBE cluster.DESCRIBE: GET /v1/topics/{topic}/size
             cluster.DESCRIBE: GET /v1/cluster/topic-sizes, GET /v1/cluster/reassignments, GET /v1/users, GET /v1/acls
