@@ -11,7 +11,28 @@ const CONTEXT_LINES = 3;
 /** @param {string} before @param {string} after */
 export function diff(before, after) {
   const runs = compare(before.split("\n"), after.split("\n"));
-  return h("pre", { className: "diff" }, ...runs.flatMap(show));
+  const headings = findHeadings(runs);
+  let end = 0;
+  return h("pre", { className: "diff" }, ...runs.flatMap((run) => show(run, headings.slice(end, (end += run.lines.length)))));
+}
+
+/** For each line, whether it opens a block that has a change, or is the name of such a block. @param {Run[]} runs */
+function findHeadings(runs) {
+  /** @typedef {{depth: number, changed: boolean}} Block */
+  /** @type {Block[]} */
+  const open = [];
+  const blocks = runs.flatMap(({ sign, lines }) =>
+    lines.map((line) => {
+      const block = { depth: line.search(/\S/), changed: false };
+      if (block.depth < 0) return block;
+      while (open.length && open[open.length - 1].depth >= block.depth) open.pop();
+      if (sign !== " ") open.forEach((outer) => (outer.changed = true));
+      const named = /^\s*"name": /.test(line) && open.at(-1);
+      open.push(block);
+      return named || block;
+    }),
+  );
+  return blocks.map(({ changed }) => changed);
 }
 
 /** Finds a longest common subsequence. @param {string[]} a @param {string[]} b */
@@ -43,12 +64,17 @@ function compare(a, b) {
   return runs;
 }
 
-/** @param {Run} run */
-function show({ sign, lines }) {
+/** @param {Run} run @param {boolean[]} headings of its lines */
+function show({ sign, lines }, headings) {
   /** @param {string[]} part */
   const text = (part) => part.map((line) => `${sign} ${line}\n`).join("");
   if (sign !== " ") return [sign === "+" ? h("ins", { className: "good" }, text(lines)) : h("del", { className: "bad" }, text(lines))];
-  const hidden = lines.length - 2 * CONTEXT_LINES;
-  if (hidden < 2) return [text(lines)];
-  return [text(lines.slice(0, CONTEXT_LINES)), muted(`… ${plural(hidden, "unchanged line")}\n`), text(lines.slice(-CONTEXT_LINES))];
+  const shown = [];
+  let start = 0;
+  for (let i = 0; i < lines.length; i++) {
+    if (i >= CONTEXT_LINES && i < lines.length - CONTEXT_LINES && !headings[i]) continue;
+    shown.push(i - start < 2 ? text(lines.slice(start, i)) : muted(`… ${plural(i - start, "unchanged line")}\n`), text([lines[i]]));
+    start = i + 1;
+  }
+  return shown;
 }
