@@ -82,7 +82,7 @@ export function parse(json) {
 /**
  * @param {"GET" | "POST" | "PUT" | "DELETE"} method
  * @param {URL} target
- * @param {object} [body]
+ * @param {object | string} [body] a string is JSON already
  * @param {AbortSignal} [signal]
  * @returns {Promise<any>}
  */
@@ -90,7 +90,7 @@ export async function request(method, target, body, signal) {
   let json;
   let response;
   try {
-    response = await send(target, { method, body: JSON.stringify(body), signal }, TIMEOUT_MS);
+    response = await send(target, { method, body: typeof body === "string" ? body : JSON.stringify(body), signal }, TIMEOUT_MS);
     json = parse(await response.text());
   } catch (cause) {
     const outcome = method === "GET" ? "" : " The request may have been applied.";

@@ -28,7 +28,7 @@ export function toBytes(base64, lengthMax = Infinity) {
 export const sizeOf = (base64) => Math.floor(((base64.length - base64.slice(-2).replace(/[^=]/g, "").length) * 3) / 4);
 
 /** @param {string | null} base64 */
-export const text = (base64) => new TextDecoder("utf-8", { ignoreBOM: true }).decode(toBytes(base64 ?? "", DECODED_BYTES_MAX));
+export const text = (base64, lengthMax = DECODED_BYTES_MAX) => new TextDecoder("utf-8", { ignoreBOM: true }).decode(toBytes(base64 ?? "", lengthMax));
 
 /** @param {string} base64 @param {string} view @param {Schema} [schema] @returns {Decoded} */
 export function decode(base64, view, schema) {
@@ -40,8 +40,10 @@ export function decode(base64, view, schema) {
   const json = (view === "json" || (auto && /^\s*[[{]/.test(plain ?? ""))) && indent(text(base64));
   if (json) return { encoding: "JSON", text: json, truncated: truncated || text(base64).length > SHOWN_CHARS_MAX };
   let problem = view === "json" ? "not JSON" : undefined;
+  // A 64-bit number can look like a schema's id and a short message.
+  const number = data.length === 8 && data[0] === 0;
   // A line feed is also the tag of field 1, with which most messages start.
-  if (view === "protobuf" || view.startsWith(MESSAGE_VIEW) || (auto && (plain === undefined || plain.startsWith("\n")))) {
+  if (view === "protobuf" || view.startsWith(MESSAGE_VIEW) || (auto && !number && (plain === undefined || plain.startsWith("\n")))) {
     try {
       if (truncated) throw new Error(`it is larger than ${bytes(DECODED_BYTES_MAX)}`);
       const fields = protobufText(data, schema, view.slice(MESSAGE_VIEW.length));
@@ -64,10 +66,24 @@ export function preview(base64, view, schema) {
 }
 
 /** @param {Decoded} decoded */
-export function showPreview({ encoding, text: whole, problem }) {
+export function oneLine({ encoding, text: whole }) {
   const start = whole.slice(0, SHOWN_CHARS_MAX);
   const separated = encoding === "protobuf" ? start.replace(/(?<!\{)\n(?! *\})/g, ",\n") : start;
-  const line = encoding === "text" ? start : separated.replace(/\n */g, " ");
+  return encoding === "text" ? start : separated.replace(/\n */g, " ");
+}
+
+/** All of the bytes, for a table cell. @param {string | null} base64 */
+export function unabridged(base64) {
+  if (!base64) return preview(base64, "auto");
+  const decoded = decode(base64, "auto");
+  if (oneLine(decoded).length <= PREVIEW_CHARS_MAX) return showPreview(decoded);
+  return h("pre", {}, decoded.truncated ? (printable(toBytes(base64)) ?? hex(toBytes(base64))) : decoded.text);
+}
+
+/** @param {Decoded} decoded */
+export function showPreview(decoded) {
+  const { encoding, problem } = decoded;
+  const line = oneLine(decoded);
   const shown = line.length > PREVIEW_CHARS_MAX ? `${line.slice(0, PREVIEW_CHARS_MAX)}…` : line;
   return div("preview", encoding !== "text" && badge("muted", encoding), h("code", {}, shown), problem && div("warn", problem));
 }

@@ -7,7 +7,8 @@ import { Alert, announce, button, card, div, fill, h, href, muted } from "./dom.
 import { duration, plural, time } from "./format.js";
 import { deleteLetter, deleteQueue, editQueue, purgeQueue, redriveQueue, retryLetter } from "./queue-dialogs.js";
 import { isFiltered, perSecond, RateMeter } from "./queue-rates.js";
-import { failureReason, publish, showRecord } from "./record.js";
+import { publish } from "./publish.js";
+import { failureReason, showRecord } from "./record.js";
 import { pauseControls, Progress, reporter, Routing } from "./share-group.js";
 import { Table } from "./table.js";
 
@@ -36,7 +37,7 @@ export function showQueue(page, name, actions) {
   fill(
     actions,
     pause.element,
-    button("Publish job", () => publish(name, latest?.source ? `The job bypasses the filter, and reaches no other reader of ${latest.source}.` : "")),
+    button("Publish job", () => publish(name, latest?.source)),
     edit,
     button("Redrive dead letters", () => redriveQueue(name, report, latest)),
     button("Purge jobs", () => purgeQueue(name, "job", report, latest), "danger"),

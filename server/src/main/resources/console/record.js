@@ -1,11 +1,9 @@
-// The dialogs that show and publish one record.
-import { request, url } from "./api.js";
+// The dialog that shows one record.
 import { decodeError, section, stored } from "./decoded.js";
-import { Alert, button, dialog, div, field, fill, h, muted } from "./dom.js";
+import { Alert, button, dialog, div, h, muted } from "./dom.js";
 import { plural, time } from "./format.js";
-import { preview, text, toBytes } from "./payload.js";
+import { text, toBytes, unabridged } from "./payload.js";
 import { Table } from "./table.js";
-import { keyValueLines } from "./topics.js";
 
 /** @import {StoredRecord} from "./reader.js" */
 
@@ -24,7 +22,7 @@ export function failureReason({ headers }) {
 export function showRecord(topic, record, decoding) {
   const { partition, offset } = record;
   /** @type {Table<StoredRecord["headers"][number]>} */
-  const headers = new Table([["Header", (header) => header.key], ["Value", (header) => preview(header.value, "auto")]], "", 10);
+  const headers = new Table([["Header", (header) => header.key, "key"], ["Value", (header) => unabridged(header.value), "whole"]], "", 10);
   const name = `${topic}-${partition}-${offset}`;
   const alert = new Alert();
   /** @param {(raw: StoredRecord) => void} save */
@@ -60,29 +58,4 @@ function download(name, content) {
   const href = URL.createObjectURL(new Blob([content], { type: "application/octet-stream" }));
   h("a", { href, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(href), REVOKE_MS);
-}
-
-/** @param {string} topic @param {string} note who gets the record, if that is not obvious */
-export function publish(topic, note = "") {
-  const key = h("input", { placeholder: "null" });
-  const value = h("textarea", { rows: 6 });
-  const lines = h("textarea", { rows: 2 });
-  const partition = h("input", { type: "number", min: "0", placeholder: "chosen from the key" });
-  const result = h("p", { className: "notice good", role: "status", hidden: true });
-  const fields = [field("Key", key), field("Value", value), field("Headers, one KEY=VALUE per line", lines)];
-  dialog(`Publish to ${topic}`, [note !== "" && muted(note), ...fields, field("Partition", partition), result], {
-    label: "Publish",
-    async submit() {
-      result.hidden = true;
-      const record = {
-        key: key.value || null,
-        value: value.value,
-        headers: keyValueLines(lines.value).map(([key, value]) => ({ key, value })),
-        partition: partition.value ? Number(partition.value) : undefined,
-      };
-      const [stored] = (await request("POST", url(["topics", topic, "records"]), { records: [record] })).results;
-      fill(result, `Published to partition ${stored.partition} at offset ${stored.offset}.`).hidden = false;
-      return false;
-    },
-  });
 }

@@ -1,14 +1,14 @@
 import { cell, decodeError } from "./decoded.js";
 import { Decoding } from "./decoding.js";
-import { button, card, div, field, h, muted, select } from "./dom.js";
+import { button, card, div, field, h, href, muted, select } from "./dom.js";
 import { count, plural, time } from "./format.js";
-import { text } from "./payload.js";
-import { PAGE_RECORDS, tail, TopicReader, UnreadableRecords } from "./reader.js";
+import { newestFirst, oldestFirst, PAGE_RECORDS, tail, TopicReader, UnreadableRecords } from "./reader.js";
 import { failureReason, showRecord } from "./record.js";
+import { matcher, searchFor } from "./search.js";
 import { Table } from "./table.js";
 
 /** @import {Page} from "./page.js" */
-/** @import {StoredRecord} from "./reader.js" */
+/** @import {Query, StoredRecord} from "./reader.js" */
 
 /** A search pauses after this many records, or this many requests. */
 const SEARCH_RECORDS_MAX = 1_000_000;
@@ -17,19 +17,21 @@ const TAIL_RENDER_MS = 300;
 
 /** @param {Page} page @param {string} topic */
 export function showRecords(page, topic) {
-  new RecordBrowser(page, topic).read();
+  new RecordBrowser(page, topic).restore(Object.fromEntries(new URLSearchParams(location.hash.split("/")[4])));
 }
 
-/** Shows one page of a topic's records or of a search's matches, or new records as they arrive. */
+/** Shows one page of a topic's records or of a search's matches, or new records as they arrive. The URL has the query. */
 class RecordBrowser {
   partition = h("input", { type: "number", min: "0", placeholder: "all" });
-  from = select({ newest: "Newest", position: "Beginning", offset: "Offset", timestamp_ms: "Time" });
+  from = select({ newest: "Newest", beginning: "Beginning", offset: "Offset", time: "Time" });
   offset = h("input", { type: "number", min: "0", value: "0" });
   time = h("input", { type: "datetime-local", step: "1" });
   search = h("input", { type: "search", placeholder: "key, value, header" });
   filter = h("input", { type: "search", placeholder: "region = 'eu'", spellcheck: false });
   isolation = select({ read_committed: "Committed", read_uncommitted: "Uncommitted" });
-  more = button("", () => this.readMore());
+  older = button("", () => this.turn(false));
+  newer = button("", () => this.turn(true));
+  retryButton = button("Retry", () => this.retry());
   stopButton = button("Stop", () => this.running.abort());
   progress = h("progress", { ariaLabel: "Search progress" });
   status = h("span", { className: "muted", role: "status" });
@@ -39,8 +41,10 @@ class RecordBrowser {
   previews = new WeakMap();
   /** @type {TopicReader | undefined} */
   reader;
-  /** The offsets that the current search has to cover; 0 while that is unknown. */
-  total = 0;
+  /** The form's fields when the current read or tail began. @type {Query} */
+  query = {};
+  /** The cursor that this page is "older" or "newer" than; empty for the first page. @type {Query} */
+  position = {};
   /** Aborts the current read, search or tail. */
   running = new AbortController();
 
@@ -63,104 +67,158 @@ class RecordBrowser {
       "No records.",
       PAGE_RECORDS,
     );
-    const state = div("row centered", this.progress, this.status, this.stopButton, this.more);
+    const state = div("row centered", this.progress, this.status, this.stopButton, this.retryButton, this.older, this.newer);
     page.add(card("", this.form()), card("", div("row spread", state, div("row", ...decoding.controls)), this.table.element));
     page.signal.onabort = () => this.running.abort();
+    addEventListener("published", () => this.reader && this.read(), { signal: page.signal });
   }
 
   form() {
     const [offset, moment] = [field("Offset", this.offset), field("Local time", this.time)];
     const showStart = () => {
       offset.hidden = this.from.value !== "offset";
-      moment.hidden = this.from.value !== "timestamp_ms";
+      moment.hidden = this.from.value !== "time";
       this.offset.required = !offset.hidden;
       this.time.required = !moment.hidden;
     };
     this.from.onchange = showStart;
-    showStart();
     const form = h("form", { className: "row" }, field("From", this.from), offset, moment, field("Partition", this.partition));
     form.append(field("Isolation", this.isolation), field("Search", this.search), field("Filter", this.filter));
-    form.append(h("button", { className: "primary" }, "Read"), button("Tail", () => this.tail()));
+    form.append(h("button", { className: "primary" }, "Read"), button("Tail", () => this.submit({ tail: "true" })));
     form.onsubmit = (event) => {
       event.preventDefault();
-      this.read();
+      this.submit({});
     };
     return form;
   }
 
-  scope() {
-    return { isolation_level: this.isolation.value, ...(this.partition.value && { partition: this.partition.value }) };
+  /** @returns {Query} */
+  fields() {
+    const from = this.from.value;
+    const fields = {
+      from,
+      offset: from === "offset" ? this.offset.value : "",
+      timestamp_ms: from === "time" && this.time.value ? String(new Date(this.time.value).getTime()) : "",
+      partition: this.partition.value,
+      isolation_level: this.isolation.value,
+      search: this.search.value,
+      filter: this.filter.value.trim() && this.filter.value,
+    };
+    return Object.fromEntries(Object.entries(fields).filter(([, value]) => value));
   }
 
-  /** @returns {Record<string, string> | undefined} */
-  start() {
-    if (this.from.value === "offset") return { offset: this.offset.value };
-    if (this.from.value === "timestamp_ms") return { timestamp_ms: String(new Date(this.time.value).getTime()) };
-    return this.from.value === "newest" ? undefined : {};
+  /** Fills in the form from the URL, and reads. @param {Query} query */
+  restore({ from = "newest", offset = "0", timestamp_ms: ms, partition = "", isolation_level: isolation = "read_committed", search = "", filter = "", ...position }) {
+    this.from.value = from;
+    this.offset.value = offset;
+    this.time.value = ms ? time(Number(ms)) : "";
+    this.partition.value = partition;
+    this.isolation.value = isolation;
+    this.search.value = search;
+    this.filter.value = filter;
+    this.from.dispatchEvent(new Event("change"));
+    [this.query, this.position] = [this.fields(), position];
+    this.read();
   }
 
-  /** @returns {Record<string, string>} */
-  filterQuery() {
-    return this.filter.value.trim() ? { filter: this.filter.value } : {};
+  /** @param {Query} position */
+  submit(position) {
+    this.query = this.fields();
+    this.remember(position);
+    this.read();
+  }
+
+  /** @param {Query} position */
+  remember(position) {
+    this.position = position;
+    const hash = `${href("topics", this.topic, "records")}/?${new URLSearchParams({ ...this.query, ...position })}`;
+    if (hash !== location.hash) history.pushState(null, "", hash);
+  }
+
+  /** The fields of the query that have these names. @param {string[]} names */
+  pick(...names) {
+    return Object.fromEntries(Object.entries(this.query).filter(([name]) => names.includes(name)));
   }
 
   read() {
-    const search = { ...this.filterQuery(), ...(this.search.value && { contains: this.search.value }) };
-    this.reader = new TopicReader(this.topic, this.scope(), this.start(), search);
-    this.total = 0;
-    this.readMore();
+    const { older, newer, tail: tails } = this.position;
+    if (tails) return this.tail();
+    const { from, search: wanted = "", filter } = this.query;
+    const { query, keeps } = searchFor(wanted, this.decoding);
+    const search = wanted || filter ? { query: { ...query, ...this.pick("filter") }, keeps } : undefined;
+    const start = older ? { end_cursor: older } : newer ? { cursor: newer } : this.pick("offset", "timestamp_ms");
+    const forwards = !older && (Boolean(newer) || from !== "newest");
+    this.reader = new TopicReader(this.topic, this.pick("partition", "isolation_level"), forwards, start, search);
+    return this.readPage(this.reader);
   }
 
-  /** Reads the next page. A search goes on until it has a page of matches, or reaches a limit. */
-  async readMore() {
+  /** Goes to the next page in a direction. @param {boolean} forwards */
+  turn(forwards) {
     const { reader } = this;
     if (!reader) return;
+    const continues = forwards === reader.forwards;
+    const cursor = continues ? reader.far : reader.near;
+    if (cursor) this.remember({ [forwards ? "newer" : "older"]: cursor });
+    reader.nextPage();
+    if (continues) this.readPage(reader);
+    else this.read();
+  }
+
+  /** Continues where a read has failed, unless the user has changed the form since. */
+  retry() {
+    if (this.reader && JSON.stringify(this.fields()) === JSON.stringify(this.query)) this.readPage(this.reader);
+    else this.from.form?.requestSubmit();
+  }
+
+  /** A search goes on until it has a page of matches, or reaches a limit. @param {TopicReader} reader */
+  async readPage(reader) {
     const scannedMax = reader.scanned + SEARCH_RECORDS_MAX;
     const finished = await this.run("Reading…", async (signal) => {
-      if (reader.searches && !this.total) this.total = await reader.size(signal);
-      for (let step = 0; step < STEPS_MAX && !reader.atEnd && reader.scanned < scannedMax; step++) {
-        const found = await reader.next(signal);
+      for (let step = 0; step < STEPS_MAX && !reader.atEnd; step++) {
+        await reader.next(signal);
         signal.throwIfAborted();
-        this.records = this.records.concat(found);
+        this.records = (this.query.from === "newest" ? newestFirst : oldestFirst)(reader.records);
         this.show();
-        if (this.records.length >= (reader.searches ? PAGE_RECORDS : 1)) return;
+        if (!reader.inRange && (this.records.length >= (reader.search ? PAGE_RECORDS : 1) || reader.scanned >= scannedMax)) return;
         this.status.textContent = `${this.summary(reader)}…`;
-        Object.assign(this.progress, { hidden: !reader.searches, max: Math.max(1, this.total), value: reader.scanned });
+        Object.assign(this.progress, { hidden: !reader.search, max: Math.max(1, reader.total), value: reader.scanned });
       }
     });
     if (!finished) {
-      // The reader keeps its position after a failure.
-      if (this.reader === reader && this.stopButton.hidden) Object.assign(this.more, { textContent: "Retry", hidden: false });
+      if (this.reader === reader && this.stopButton.hidden) this.retryButton.hidden = false;
       return;
     }
-    const end = reader.start ? "reached the end" : "reached the oldest";
+    const end = reader.forwards ? "reached the end" : "reached the oldest";
     this.status.textContent = `${this.summary(reader)}${reader.atEnd ? `; ${end}` : ""}.${unreadableNote(reader.unreadable)}`;
-    this.more.textContent = reader.searches ? "Search further" : reader.start ? "Read more" : "Older";
-    this.more.hidden = reader.atEnd;
+    const [onwards, back] = reader.forwards ? [this.newer, this.older] : [this.older, this.newer];
+    const beganAtEnd = ["newest", "beginning"].includes(this.query.from) && !this.position.older && !this.position.newer;
+    [this.older.textContent, this.newer.textContent] = reader.search ? ["Search older", "Search newer"] : ["Older", "Newer"];
+    onwards.hidden = reader.atEnd;
+    back.hidden = beganAtEnd || !reader.near;
   }
 
   /** @param {TopicReader} reader */
   summary(reader) {
-    if (!reader.searches) return `${plural(this.records.length, "record")}${reader.start ? "" : ", newest first"}`;
-    return `${count(this.records.length)} found; searched ${count(reader.scanned)}${reader.atEnd ? "" : ` of about ${count(this.total)}`} records`;
+    if (!reader.search) return `${plural(this.records.length, "record")}${this.query.from === "newest" ? ", newest first" : ""}`;
+    return `${count(this.records.length)} found; searched ${count(reader.scanned)}${reader.atEnd ? "" : ` of about ${count(reader.total)}`} records`;
   }
 
   async tail() {
     this.reader = undefined;
-    const wanted = this.search.value.toLowerCase();
+    const matches = matcher(this.query.search ?? "", this.decoding);
     let scheduled = false;
     let skipped = 0;
     const unreadable = new UnreadableRecords();
     const tailing = () => `Tailing the newest ${PAGE_RECORDS} records${skipped ? `; the filter has skipped ${count(skipped)}` : ""}.${unreadableNote(unreadable)}`;
     const stopped = await this.run("Connecting…", (signal) =>
-      tail(this.topic, { ...this.scope(), ...this.filterQuery() }, signal, {
+      tail(this.topic, this.pick("partition", "isolation_level", "filter"), signal, {
         onConnected: (connected) => (this.status.textContent = connected ? tailing() : "Reconnecting…"),
         onRecords: (arrived, newlySkipped, newlyUnreadable) => {
           if (signal.aborted) return;
           skipped += newlySkipped;
           unreadable.add(newlyUnreadable);
           if (newlySkipped || newlyUnreadable.length) this.status.textContent = tailing();
-          this.records = arrived.filter((record) => matches(record, wanted)).reverse().concat(this.records).slice(0, PAGE_RECORDS);
+          this.records = arrived.filter(matches).reverse().concat(this.records).slice(0, PAGE_RECORDS);
           if (scheduled) return;
           scheduled = true;
           setTimeout(() => ((scheduled = false), this.show()), TAIL_RENDER_MS);
@@ -180,7 +238,7 @@ class RecordBrowser {
     const running = (this.running = new AbortController());
     this.page.alert.show(null);
     this.status.textContent = status;
-    this.more.hidden = this.progress.hidden = true;
+    this.older.hidden = this.newer.hidden = this.retryButton.hidden = this.progress.hidden = true;
     this.stopButton.hidden = false;
     this.records = [];
     this.table.empty = "";
@@ -220,10 +278,3 @@ const headers = (record) => record.headers.length > 0 && muted(plural(record.hea
 /** @param {UnreadableRecords} records */
 const unreadableNote = ({ count: total, first }) =>
   first ? ` The filter could not read ${plural(total, "record")}, such as offset ${first.offset} of partition ${first.partition}: ${first.reason}.` : "";
-
-/** The tail's filter. @param {StoredRecord} record @param {string} wanted in lower case */
-const matches = (record, wanted) =>
-  !wanted ||
-  [record.key_json ?? text(record.key), record.value_json ?? text(record.value), ...record.headers.flatMap(({ key, value }) => [key, text(value)])].some((part) =>
-    part.toLowerCase().includes(wanted),
-  );

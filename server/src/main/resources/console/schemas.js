@@ -10,7 +10,7 @@ import { indent } from "./payload.js";
 const SUBJECT_NOT_FOUND = 40401;
 
 /** Returns undefined if there is no such subject. @param {string[]} path @param {Record<string, string>} [query] */
-async function registry(path, query) {
+export async function registry(path, query) {
   const response = await send(url(["..", ...path], query), {}, TIMEOUT_MS);
   const body = await response.json();
   if (response.ok) return body;
