@@ -46,7 +46,7 @@ class RecordSearchTest {
 
         assertThat(List.of("\"a\": [ 1, 2 ]", "{ \"A\":[1", "München 🍺/", "M\\u00fcn", "\\u00F", "x\\\\u0041", "u12"))
                 .allMatch(text -> finds(text, false, stored));
-        assertThat(List.of("[12]", "München🍺", "Munchen", "xA", "\"b\": \"N", "\t"))
+        assertThat(List.of("[12]", "München🍺", "Munchen", "xA", "\"b\": \"N", "1 2"))
                 .noneMatch(text -> finds(text, false, stored));
     }
 

@@ -1,6 +1,5 @@
 package io.flotilla.server.http.api;
 
-import com.google.common.collect.Maps;
 import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.gateway.consume.EncodedRecord;
 import io.flotilla.gateway.stream.ResponseSink;
@@ -162,7 +161,7 @@ final class RangeRoute {
         }
         progress = () -> respond(window, selection, end);
         lookUp(request.clone().setTimestampMs(timestampMs.getAsLong()), found -> {
-            bisection.add(timestampMs.getAsLong(), Maps.transformEntries(found.getNextOffsetsMap(), window::position));
+            bisection.add(timestampMs.getAsLong(), window.positions(found.getNextOffsetsMap()));
             bisect(window, bisection, end);
         });
     }
@@ -200,8 +199,8 @@ final class RangeRoute {
     }
 
     private void respond(ReadWindow window, Selection selection, Cursor end) {
-        Cursor near = end.withOffsets(Maps.transformEntries(window.sizes(), window::offset));
-        Cursor far = end.withOffsets(Maps.transformEntries(selection.startOffsets(), window::offset));
+        Cursor near = end.withOffsets(window.offsets(window.sizes()));
+        Cursor far = end.withOffsets(window.offsets(selection.startOffsets()));
         long left = selection.startOffsets().values().stream()
                 .mapToLong(Long::longValue)
                 .sum();

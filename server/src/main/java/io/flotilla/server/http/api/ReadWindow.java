@@ -43,6 +43,18 @@ final class ReadWindow {
         return forwards ? limit - offset : offset - limit;
     }
 
+    Map<Integer, Long> offsets(Map<Integer, Long> positions) {
+        Map<Integer, Long> offsets = new TreeMap<>(positions);
+        offsets.replaceAll(this::offset);
+        return offsets;
+    }
+
+    Map<Integer, Long> positions(Map<Integer, Long> offsets) {
+        Map<Integer, Long> positions = new TreeMap<>(offsets);
+        positions.replaceAll(this::position);
+        return positions;
+    }
+
     /** Converts records in the order of their offsets to records in the order of their positions. */
     List<Entry> entries(int partition, List<Entry> read) {
         return Lists.transform(
