@@ -263,6 +263,43 @@ paths:
           description: The partitions were added.
           content: {application/json: {schema: {$ref: "#/components/schemas/Name"}}}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/topics/{topic}/cost:
+    parameters:
+      - $ref: "#/components/parameters/topic"
+    post:
+      operationId: estimateTopicChange
+      summary: Validate a change of a topic's configs, and count the records that it would delete
+      requestBody:
+        description: At most 512 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/ConfigChanges"}}}
+      responses:
+        "200":
+          description: The changes are valid. None was applied.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Cost"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/topics/{topic}/deletion:
+    parameters:
+      - $ref: "#/components/parameters/topic"
+    get:
+      operationId: previewTopicDeletion
+      summary: Find out whether the trash would keep a topic that is deleted now
+      responses:
+        "200":
+          description: The answer for the partition that fares worst.
+          content: {application/json: {schema: {$ref: "#/components/schemas/DeletionPreview"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/trash:
+    get:
+      operationId: listTrash
+      summary: List the removed records that the brokers keep
+      parameters:
+        - {name: topic, in: query, description: The default is all topics that you may describe., schema: {type: string}}
+      responses:
+        "200":
+          description: One removal for each topic id and cause.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Trash"}}}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/topics/{topic}/size:
     parameters:
       - $ref: "#/components/parameters/topic"
@@ -560,6 +597,21 @@ paths:
         "200":
           description: All changes were applied.
           content: {application/json: {schema: {$ref: "#/components/schemas/AlteredQueue"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/queues/{queue}/cost:
+    parameters:
+      - {name: queue, in: path, required: true, schema: {type: string}}
+    post:
+      operationId: estimateQueueChange
+      summary: Validate a change of a queue's configs, and count the records that it would delete
+      requestBody:
+        description: At most 512 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/ConfigChanges"}}}
+      responses:
+        "200":
+          description: The changes are valid. None was applied.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Cost"}}}
         default: {$ref: "#/components/responses/Failure"}
   /v1/queues/{queue}/pause:
     parameters:
@@ -1888,6 +1940,37 @@ components:
       properties:
         key: {type: string}
         value: {type: string, description: If absent then the default applies again.}
+    Cost:
+      type: object
+      required: [losses, gaps]
+      properties:
+        losses: {type: array, description: The warnings of flotilla configs. Their wording may change., items: {type: string}}
+        gaps: {type: array, description: Why the change may delete more than that., items: {type: string}}
+    DeletionPreview:
+      type: object
+      required: [trash_retention_ms, room, tiered]
+      properties:
+        trash_retention_ms: {type: integer, format: int64, description: 0 if the trash is off.}
+        room: {type: string, enum: [ENOUGH, LACKING, UNKNOWN], description: On the disks. UNKNOWN without Describe on the cluster.}
+        tiered: {type: boolean, description: The trash keeps only the local segments of a tiered topic.}
+    Trash:
+      type: object
+      required: [removals, gaps]
+      properties:
+        removals: {type: array, items: {$ref: "#/components/schemas/Removal"}}
+        gaps: {type: array, description: A line for each broker that could not list all of its trash., items: {type: string}}
+    Removal:
+      type: object
+      required: [topic, topic_id, queue, cause, removed_ms, expires_ms, offsets, evicted_offsets]
+      properties:
+        topic: {type: string}
+        topic_id: {type: string}
+        queue: {type: boolean, description: The topic held the jobs or the dead letters of a queue.}
+        cause: {type: string, enum: [topic-deletion, delete-records, retention-change, compaction-change]}
+        removed_ms: {type: integer, format: int64}
+        expires_ms: {type: integer, format: int64, description: When the oldest of these records leave the trash.}
+        offsets: {type: integer, format: int64, description: How many can be restored.}
+        evicted_offsets: {type: integer, format: int64, description: How many were not kept.}
     PartitionCount:
       type: object
       required: [count]

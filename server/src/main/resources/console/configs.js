@@ -1,6 +1,5 @@
 import { get, request, url } from "./api.js";
-import { costNotice } from "./cost.js";
-import { button, card, dialog, field, h, muted } from "./dom.js";
+import { button, card, dialog, div, field, fill, h, muted } from "./dom.js";
 import { words } from "./format.js";
 import { Table } from "./table.js";
 
@@ -33,7 +32,7 @@ export function showConfigs(page, topic) {
 function edit(page, topic, config) {
   const value = h("input", { value: config.value, autocomplete: "off" });
   const reset = h("input", { type: "checkbox", onchange: () => (value.disabled = reset.checked) });
-  const cost = costNotice(topic);
+  const cost = costNotice("topics", topic);
   const content = [
     field(config.key, value),
     isOverride(config) && h("label", { className: "check" }, reset, "Use the cluster's default"),
@@ -41,6 +40,7 @@ function edit(page, topic, config) {
   ];
   dialog(`Edit a config of ${topic}`, content, {
     label: "Save",
+    done: `Saved ${config.key} of ${topic}.`,
     async submit() {
       const change = { key: config.key, value: reset.checked ? undefined : value.value.trim() };
       if (!(await cost.isAccepted([change]))) return false;
@@ -48,4 +48,32 @@ function edit(page, topic, config) {
       page.refresh();
     },
   });
+}
+
+/**
+ * A part of a form, which stays empty until a submitted change deletes records. Any edit of the form empties it again.
+ * @param {"topics" | "queues"} section @param {string} name
+ */
+export function costNotice(section, name) {
+  const element = div("stack");
+  const accept = h("input", { type: "checkbox" });
+  let shownFor = "";
+  /** @param {Event} event */
+  const discard = ({ target }) => target !== accept && (fill(element), (accept.checked = false));
+  return {
+    element,
+    /** Whether the changes delete nothing, or the user has confirmed their cost. Throws if they are invalid. @param {{key: string, value?: string}[]} changes */
+    async isAccepted(changes) {
+      if (!changes.length || (accept.checked && shownFor === JSON.stringify(changes))) return true;
+      /** @type {{losses: string[], gaps: string[]}} */
+      const { losses, gaps } = await request("POST", url([section, name, "cost"]), { changes });
+      if (!losses.length && !gaps.length) return true;
+      shownFor = JSON.stringify(changes);
+      accept.checked = false;
+      const title = h("b", {}, losses.length ? "This change deletes records." : "This change may delete records.");
+      fill(element, div("notice warn", title, ...[...losses, ...gaps].map((line) => div("", line))), h("label", { className: "check" }, accept, "Delete these records"));
+      element.closest("form")?.addEventListener("input", discard);
+      return false;
+    },
+  };
 }

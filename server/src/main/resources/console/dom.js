@@ -171,8 +171,7 @@ export function previewDialog(title, content, steps) {
  * @param {string} kind @param {string} name @param {string} loss what is deleted with it @param {() => Promise<unknown>} remove
  */
 export function confirmByName(kind, name, loss, remove) {
-  const undo = kind === "group" ? "This cannot be undone." : "If the trash is on, flotilla trash --restore can recover its records for a limited time.";
-  confirmLoss("Delete", kind, name, ["This deletes ", h("b", {}, name), ` and ${loss}. ${undo}`], remove);
+  confirmLoss("Delete", kind, name, ["This deletes ", h("b", {}, name), ` and ${loss}. This cannot be undone.`], remove, `Deleted ${kind} ${name}.`);
 }
 
 /**

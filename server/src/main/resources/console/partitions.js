@@ -116,6 +116,7 @@ function addPartitions(page, topic) {
   const warning = div("notice warn", "Partitions cannot be removed. Most keys move to another partition, so a key's new records can be read before its old ones.");
   dialog(`Add partitions to ${topic.name}`, [field(`Partitions in all; now ${count(topic.partitions.length)}`, total), warning], {
     label: "Add",
+    done: `Added partitions to ${topic.name}.`,
     submit: () => request("POST", url(["topics", topic.name, "partitions"]), { count: Number(total.value) }).then(() => page.refresh()),
   });
 }

@@ -1,9 +1,10 @@
 // The dialogs that change a queue or a share group.
 import { request, url } from "./api.js";
-import { costNotice } from "./cost.js";
-import { announce, confirmByName, confirmLoss, dialog, div, field, fill, h, href, muted } from "./dom.js";
+import { costNotice } from "./configs.js";
+import { announce, confirmLoss, dialog, div, field, fill, h, href, muted } from "./dom.js";
 import { plural } from "./format.js";
 import { creationDialog, keyValueLines } from "./topics.js";
+import { confirmDeletion } from "./trash.js";
 
 /** @import {Letter, Queue} from "./queue.js" */
 /** @typedef {(outcome: string) => void} Report */
@@ -81,7 +82,7 @@ export function editQueue(queue, report) {
   const lines = editable.sort().map(([key, value]) => `${key}=${value}\n`).join("");
   const partitions = h("input", { type: "number", required: true, min: String(queue.partitions), value: String(queue.partitions) });
   const configs = h("textarea", { rows: 12, value: lines, spellcheck: false });
-  const cost = costNotice(queue.name);
+  const cost = costNotice("queues", queue.name);
   const content = [
     ...(queue.source || queue.filter ? [field("Filter", filter), muted(FILTER_CHANGE)] : [muted("Only a queue that was created with a source topic can have a filter.")]),
     field("Partitions", partitions),
@@ -169,7 +170,7 @@ export function deleteLetter(name, { partition, offset, topic_id }, report) {
 
 /** @param {string} name @param {string} source if the queue is bound */
 export function deleteQueue(name, source = "") {
-  confirmByName("queue", name, `all its jobs, dead letters and configs${source && `, but not topic ${source}`}`, async () => {
+  confirmDeletion("queue", name, `all its jobs, dead letters and configs${source && `, but not topic ${source}`}`, async () => {
     await request("DELETE", url(["queues", name]));
     location.hash = "#/queues";
   });

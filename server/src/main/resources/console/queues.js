@@ -7,6 +7,7 @@ import { createQueue } from "./queue-dialogs.js";
 import { isFiltered, perSecond, RateMeter } from "./queue-rates.js";
 import { reopen, showQueue } from "./queue.js";
 import { age, showShareGroup, stateBadges, summarize } from "./share-group.js";
+import { leadToTrash, showTrash } from "./trash.js";
 
 /** @import {Page} from "./page.js" */
 /** @typedef {{group: string, isQueue: boolean, rates?: number[]} & Partial<import("./queue.js").Queue>} Row */
@@ -63,6 +64,7 @@ export function showQueues(page) {
     describe: ({ group, isQueue }) => (isQueue ? describeQueue(group) : get(["share-groups", group]).then(summarize)),
   });
   page.add(muted("A worker counts for 5 minutes after its last request for jobs."));
+  showTrash(page, ({ queue }) => queue);
 }
 
 /** @param {Page} page @param {string} name */
@@ -72,6 +74,7 @@ export function showQueueOrGroup(page, name) {
   let load;
   let isQueue = false;
   page.start(name, actions);
+  leadToTrash(page, "queue", name);
   page.poll(async () => {
     // A share group can become a queue. The change waits for an open dialog, which may have the warnings about it.
     if (!load || !(isQueue || document.querySelector("dialog[open]"))) {

@@ -1,6 +1,6 @@
 import { get, request, url } from "./api.js";
 import { showConfigs } from "./configs.js";
-import { button, card, confirmByName, h, href, link } from "./dom.js";
+import { button, card, h, href, link } from "./dom.js";
 import { known } from "./format.js";
 import { showPartitions } from "./partitions.js";
 import { publish } from "./publish.js";
@@ -8,6 +8,7 @@ import { createQueue } from "./queue-dialogs.js";
 import { showRecords } from "./records.js";
 import { showSchemas } from "./schemas.js";
 import { Table } from "./table.js";
+import { confirmDeletion, leadToTrash } from "./trash.js";
 import { missingAcls } from "./user.js";
 
 /** @import {Page} from "./page.js" */
@@ -18,6 +19,7 @@ const CONSUMERS_POLL_MS = 10_000;
 /** @param {Page} page @param {string} name @param {string} tab */
 export function showTopic(page, name, tab) {
   page.start(name, button("Publish record", () => publish(name)), button("Delete topic", () => remove(name), "danger"));
+  leadToTrash(page, "topic", name);
   const tabs = Object.entries({ "": "Partitions", records: "Records", schemas: "Schemas", consumers: "Consumers", configs: "Configs" }).map(([id, title]) =>
     h("a", { href: href("topics", name, id), ariaCurrent: id === tab ? "page" : null }, title),
   );
@@ -56,7 +58,7 @@ function showConsumers(page, name) {
 
 /** @param {string} name */
 function remove(name) {
-  confirmByName("topic", name, "all its records", async () => {
+  confirmDeletion("topic", name, "all its records", async () => {
     await request("DELETE", url(["topics", name]));
     location.hash = "#/topics";
   });

@@ -1,7 +1,8 @@
 import { get, request, url } from "./api.js";
-import { Alert, badge, button, card, dialog, div, field, h, href, link } from "./dom.js";
+import { Alert, badge, button, card, dialog, div, field, fill, h, href, link } from "./dom.js";
 import { bytes, count } from "./format.js";
 import { Table } from "./table.js";
+import { deletedNamesakes, showTrash } from "./trash.js";
 import { missingAcls } from "./user.js";
 
 /** @import {ListedTopic} from "./api.js" */
@@ -46,6 +47,7 @@ export function showTopics(page) {
   }
   page.start("Topics", search, button("Create topic", create, "primary"));
   page.add(card("", table.element));
+  showTrash(page);
   page.poll(async () => {
     topics = (await get(["topics"])).topics;
     topics.sort(
@@ -112,17 +114,41 @@ export function creationDialog(title, exampleConfig, send, /** @type {HTMLElemen
     field("Replication factor", replicas),
     field("Configs, one KEY=VALUE per line", configs),
   ];
-  dialog(title, [...fields, ...options], {
+  const trashed = trashedNameNotice(name);
+  dialog(title, [...fields, ...options, trashed.element], {
     label: "Create",
+    done: (created) => `${title.replace("Create", "Created")} ${created}.`,
     async submit() {
-      await send({
+      const settings = {
         name: name.value.trim(),
         partitions: Number(partitions.value),
         replication_factor: Number(replicas.value),
         configs: Object.fromEntries(keyValueLines(configs.value)),
-      });
+      };
+      if (!(await trashed.isAccepted(settings.name))) return false;
+      await send(settings);
+      return settings.name;
     },
   });
+}
+
+/** A part of a form, which stays empty until the submitted name is that of a topic in the trash. @param {HTMLInputElement} input */
+function trashedNameNotice(input) {
+  const element = div("stack");
+  const accept = h("input", { type: "checkbox" });
+  input.addEventListener("input", () => (fill(element), (accept.checked = false)));
+  return {
+    element,
+    /** @param {string} name */
+    async isAccepted(name) {
+      const namesakes = accept.checked ? [] : await deletedNamesakes(name);
+      if (!namesakes.length) return true;
+      const warning = `The trash has the records of a deleted ${name}. Once the name is in use again, they can be restored only under another name.`;
+      fill(element, div("notice warn", warning), ...namesakes, h("label", { className: "check" }, accept, "Create it without those records"));
+      element.scrollIntoView({ block: "nearest" });
+      return false;
+    },
+  };
 }
 
 /** Parses KEY=VALUE lines, and skips blank ones. @param {string} text */

@@ -28,7 +28,7 @@ test("an empty cluster says what to do on every page", async () => {
   await open("groups");
   await see("There are no consumer groups yet");
   await open("topics/missing");
-  await see("UNKNOWN_TOPIC_OR_PARTITION");
+  await see("There is no topic missing, and the trash has none of its records.");
   await open("groups/missing");
   await see("GROUP_ID_NOT_FOUND");
   await open("topics/%zz");
@@ -240,7 +240,7 @@ test("a killed node shows on every page, and a partition says why it is unhealth
 test("a topic is deleted only after its name is typed", async () => {
   await open("topics/single");
   await click("Delete topic");
-  await see("If the trash is on");
+  await see("The trash will keep the records of single for 24 h.");
   await click("Delete");
   await see("nothing was deleted");
   await field("Type the topic's name to confirm").fill("single");

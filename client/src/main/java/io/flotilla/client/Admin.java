@@ -7,6 +7,8 @@ import io.flotilla.client.internal.fetch.OffsetLookup;
 import io.flotilla.client.internal.loop.ClientLoop;
 import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.client.internal.rpc.AdminCalls;
+import io.flotilla.client.internal.rpc.AdminTransports;
+import io.flotilla.client.internal.rpc.GrpcFetchTransport;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.wire.Errors;
@@ -55,6 +57,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The administrative client. Calls block the calling thread and are retried on any available broker until
@@ -84,11 +87,22 @@ public final class Admin implements AutoCloseable {
     }
 
     public Admin(AdminConfig config) {
+        this(config, null);
+    }
+
+    /**
+     * For a broker that acts on behalf of a caller.
+     *
+     * @param given replace the client's own connections
+     * @hidden
+     */
+    public Admin(AdminConfig config, @Nullable AdminTransports given) {
         ClientConfig client = config.client();
         RandomGenerator random = ClientWiring.random();
         this.engine = new ClientEngine("flotilla-admin", client, new Body());
+        AdminTransports transports = given == null ? engine.adminTransports() : given;
         this.calls = new AdminCalls(
-                engine.channels(),
+                transports.channels(),
                 client.bootstrap(),
                 new AdminCalls.Timeouts(config.apiTimeoutMs(), client.requestTimeoutMs(), client.retryBackoff()),
                 ClientWiring.clock(),
@@ -99,10 +113,11 @@ public final class Admin implements AutoCloseable {
         this.queues = new QueueAdmin(calls);
         this.logDirs = new LogDirAdmin(calls);
         this.security = new SecurityAdmin(calls);
-        this.metadata = engine.metadata(random);
+        this.metadata = engine.metadata(transports.watch().apply(engine.loop()), random);
         this.lookup = new OffsetLookup(
                 metadata,
-                engine.fetches(/* checkCrcs= */ false, /* readCommitted= */ false),
+                new GrpcFetchTransport(
+                        transports.channels(), engine.loop(), /* checkCrcs= */ false, /* readCommitted= */ false),
                 client.retryBackoff(),
                 random);
         this.queries = new OffsetQueries(engine.loop(), lookup, config.apiTimeoutMs());

@@ -6,6 +6,8 @@ import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.group.GroupTransport;
 import io.flotilla.client.internal.loop.ClientLoop;
 import io.flotilla.client.internal.routing.MetadataFollower;
+import io.flotilla.client.internal.routing.WatchTransport;
+import io.flotilla.client.internal.rpc.AdminTransports;
 import io.flotilla.client.internal.rpc.ChannelPool;
 import io.flotilla.client.internal.rpc.GrpcFetchTransport;
 import io.flotilla.client.internal.rpc.GrpcGroupTransport;
@@ -53,11 +55,15 @@ final class ClientEngine {
 
     /** Creates a metadata follower that tracks no topics yet. */
     MetadataFollower metadata(RandomGenerator random) {
-        return new MetadataFollower(
-                new GrpcWatchTransport(network.channels(), loop),
-                config.bootstrap(),
-                config.reconnectBackoff(),
-                random);
+        return metadata(new GrpcWatchTransport(network.channels(), loop), random);
+    }
+
+    MetadataFollower metadata(WatchTransport watch, RandomGenerator random) {
+        return new MetadataFollower(watch, config.bootstrap(), config.reconnectBackoff(), random);
+    }
+
+    AdminTransports adminTransports() {
+        return new AdminTransports(network.channels(), on -> new GrpcWatchTransport(network.channels(), on));
     }
 
     /** The unfenced brokers in the metadata, then the bootstrap servers. Loop thread only. */

@@ -4,7 +4,6 @@ import com.google.common.collect.Maps;
 import com.google.common.primitives.Ints;
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
-import io.flotilla.cli.common.CostOfChange;
 import io.flotilla.cli.common.OptionRules;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Table;
@@ -22,6 +21,7 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.MinIsrWarning;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.server.input.ErrorMessages;
+import io.flotilla.server.retention.CostOfChange;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -199,7 +199,6 @@ public final class ConfigsCommand implements Callable<Integer> {
         Map<ConfigResource, List<ConfigChange>> changes = Map.of(resource, changes(added));
         var cost = new CostOfChange(admin, resource, changes(added));
         if (validateOnly || cost.isPossible()) {
-            admin.validateConfigs(changes).forEach(OperationResult::orThrow);
             cost.print(spec.commandLine().getErr(), validateOnly ? CostOfChange.THOROUGH : CostOfChange.BRIEF);
         }
         if (!validateOnly) {

@@ -2,14 +2,12 @@ package io.flotilla.cli.group;
 
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
-import io.flotilla.cli.common.CostOfChange;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Progress;
 import io.flotilla.cli.common.RowsReport;
 import io.flotilla.client.Admin;
 import io.flotilla.client.CancelResult;
 import io.flotilla.client.ConfigChange;
-import io.flotilla.client.ConfigResource;
 import io.flotilla.client.CreateQueueResult;
 import io.flotilla.client.DeadLetterId;
 import io.flotilla.client.QueueAdmin;
@@ -19,6 +17,7 @@ import io.flotilla.client.TopicPartition;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.server.input.ErrorMessages;
+import io.flotilla.server.retention.CostOfChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -240,8 +239,10 @@ public final class QueuesCommand implements Callable<Integer> {
                 String key = GroupConfigKey.SHARE_FILTER.key();
                 changes.add(filter.isEmpty() ? ConfigChange.delete(key) : ConfigChange.set(key, filter));
             }
-            new CostOfChange(admin, ConfigResource.topic(queue), changes)
-                    .print(spec.commandLine().getErr(), CostOfChange.BRIEF);
+            var cost = CostOfChange.ofQueue(admin, queue, changes);
+            if (cost.isPossible()) {
+                cost.print(spec.commandLine().getErr(), CostOfChange.BRIEF);
+            }
             queues.alterQueue(queue, partitions, changes);
             return result("result", "altered");
         } else if (action.pause) {

@@ -37,7 +37,7 @@ final class AdoptionPreview {
         this.admin = admin;
         this.savedDefaults = savedDefaults;
         this.brokers = ConfigLayers.ofBrokers(admin);
-        this.expiry = new ExpiryPreview(admin, nowMs, lines::add);
+        this.expiry = new ExpiryPreview(admin, nowMs, /* withNextHour= */ false, lines::add);
         ExpiryPreview.topics(admin).forEach(this::add);
     }
 

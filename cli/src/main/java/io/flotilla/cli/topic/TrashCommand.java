@@ -4,24 +4,21 @@ import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Table;
-import io.flotilla.cli.common.TrashLoss;
 import io.flotilla.client.Admin;
 import io.flotilla.client.TrashAdmin;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.time.SystemClock;
-import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.v1.TrashCause;
-import io.flotilla.proto.v1.TrashEntry;
-import io.flotilla.proto.v1.TrashedSegment;
 import io.flotilla.server.backup.topic.TrashRestorer;
+import io.flotilla.server.retention.TrashContents;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.Stack;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -29,9 +26,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.IParameterConsumer;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
@@ -60,14 +60,22 @@ public final class TrashCommand implements Callable<Integer> {
         @Option(names = "--list", description = "print what the trash has, by topic and cause")
         private boolean list;
 
-        @Option(names = "--restore", paramLabel = "TOPIC", description = "copy its removed records to a new topic")
+        @Option(
+                names = "--restore",
+                paramLabel = "TOPIC",
+                parameterConsumer = NameConsumer.class,
+                description = "copy its removed records to a new topic")
         private @Nullable String restore;
 
         @Option(names = "--purge", description = "delete the trash's records for good")
         private boolean purge;
     }
 
-    @Option(names = "--as", paramLabel = "NAME", description = "with --restore: the new topic; default: the same name")
+    @Option(
+            names = "--as",
+            paramLabel = "NAME",
+            parameterConsumer = NameConsumer.class,
+            description = "with --restore: the new topic; default: the same name")
     private @Nullable String as;
 
     @Option(names = "--topic-id", paramLabel = "ID", description = "with --restore: one of several topics of that name")
@@ -81,17 +89,14 @@ public final class TrashCommand implements Callable<Integer> {
             description = "with --restore: undo only these causes, as --list prints them; default: all")
     private Set<TrashCause> causes = new TreeSet<>();
 
-    @Option(names = "--topic", paramLabel = "TOPIC", description = "with --list or --purge: only this topic")
+    @Option(
+            names = "--topic",
+            paramLabel = "TOPIC",
+            parameterConsumer = NameConsumer.class,
+            description = "with --list or --purge: only this topic")
     private @Nullable String topic;
 
-    /**
-     * The removals of one topic with one cause.
-     *
-     * @param offsets that can be restored
-     * @param evictedOffsets that no broker had room for
-     * @param bytes of all replicas
-     * @param expires when the first of them leaves the trash
-     */
+    /** A {@link TrashContents.Removal} as it is printed. */
     record Row(
             String topic,
             String topicId,
@@ -103,6 +108,20 @@ public final class TrashCommand implements Callable<Integer> {
             long bytes,
             List<Integer> brokers) {}
 
+    /** Takes a topic's name. picocli would read one such as {@code -hot} as the option {@code -h}. */
+    static final class NameConsumer implements IParameterConsumer {
+        @Override
+        public void consumeParameters(Stack<String> args, ArgSpec option, CommandSpec command) {
+            String name = ((OptionSpec) option).longestName();
+            if (args.isEmpty() || command.optionsMap().containsKey(args.peek().split("=", 2)[0])) {
+                throw new ParameterException(command.commandLine(), name + " needs the name of a topic");
+            } else if (option.getValue() != null) {
+                throw new ParameterException(command.commandLine(), name + " takes one topic; give it once");
+            }
+            option.setValue(args.pop());
+        }
+    }
+
     static final class CauseConverter implements ITypeConverter<TrashCause> {
         @Override
         public TrashCause convert(String name) {
@@ -110,10 +129,10 @@ public final class TrashCommand implements Callable<Integer> {
                     .filter(cause -> cause != TrashCause.UNRECOGNIZED && cause != TrashCause.TRASH_CAUSE_UNSPECIFIED)
                     .toList();
             return all.stream()
-                    .filter(cause -> TrashRestorer.nameOf(cause).equals(name))
+                    .filter(cause -> TrashContents.nameOf(cause).equals(name))
                     .findFirst()
                     .orElseThrow(() -> new TypeConversionException("'" + name + "' is not one of "
-                            + all.stream().map(TrashRestorer::nameOf).toList()));
+                            + all.stream().map(TrashContents::nameOf).toList()));
         }
     }
 
@@ -165,11 +184,8 @@ public final class TrashCommand implements Callable<Integer> {
 
     private void list(Admin admin) throws IOException, CommandFailure {
         TrashAdmin.Listing listing = admin.trash().list(topic == null ? "" : topic);
-        List<Row> rows = TrashLoss.removals(listing).stream()
-                .filter(TrashRestorer::hasRecords)
-                .map(TrashCommand::row)
-                .sorted(Comparator.comparing(Row::topic).thenComparing(Row::removed))
-                .toList();
+        List<Row> rows =
+                TrashContents.removals(listing).stream().map(TrashCommand::row).toList();
         output.print(spec.commandLine().getOut(), () -> table(rows), () -> rows);
         requireAll(listing.failures(), "may have more in their trash");
     }
@@ -183,31 +199,17 @@ public final class TrashCommand implements Callable<Integer> {
         }
     }
 
-    private static Row row(List<TrashAdmin.Entry> group) {
-        List<TrashEntry> entries = group.stream().map(TrashAdmin.Entry::entry).toList();
-        TrashEntry first = entries.stream()
-                .min(Comparator.comparingLong(TrashEntry::getRemovedMs))
-                .orElseThrow();
-        long kept =
-                TrashLoss.offsets(group.stream().filter(found -> !found.entry().getEvicted()));
+    private static Row row(TrashContents.Removal removal) {
         return new Row(
-                first.getTopic().getName(),
-                Ids.topic(first.getTopic().getId()).toString(),
-                TrashRestorer.nameOf(first.getCause()),
-                time(first.getRemovedMs()),
-                time(first.getExpiresMs()),
-                kept,
-                TrashLoss.offsets(group.stream()) - kept,
-                entries.stream()
-                        .flatMap(entry -> entry.getLogsList().stream())
-                        .flatMap(log -> log.getSegmentsList().stream())
-                        .mapToLong(TrashedSegment::getSizeBytes)
-                        .sum(),
-                group.stream()
-                        .map(TrashAdmin.Entry::brokerId)
-                        .distinct()
-                        .sorted()
-                        .toList());
+                removal.topic(),
+                removal.topicId(),
+                removal.cause(),
+                time(removal.first().getRemovedMs()),
+                time(removal.first().getExpiresMs()),
+                removal.offsets(),
+                removal.evictedOffsets(),
+                removal.bytes(),
+                removal.brokers());
     }
 
     private static String time(long ms) {

@@ -11,6 +11,7 @@ import io.flotilla.client.internal.batch.ProduceTransport;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.group.GroupTransport;
 import io.flotilla.client.internal.routing.WatchTransport;
+import io.flotilla.client.internal.rpc.AdminTransports;
 import io.flotilla.client.internal.rpc.BrokerChannels;
 import io.flotilla.client.internal.rpc.GrpcFetchTransport;
 import io.flotilla.client.internal.rpc.GrpcGroupTransport;
@@ -24,8 +25,12 @@ import io.flotilla.model.wire.CallTimeout;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CommitOffsetsResponse;
 import io.flotilla.proto.v1.GroupsServiceGrpc;
+import io.flotilla.proto.v1.LogServiceGrpc;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.ClientInterceptors;
+import io.grpc.MethodDescriptor;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Optional;
@@ -102,6 +107,12 @@ public record GrpcTransports(
         return result;
     }
 
+    /** For an admin client with the caller's permissions. */
+    public AdminTransports admin(CallContext caller) {
+        return new AdminTransports(
+                new AdminChannels(self, new CallerChannels(channels, caller)), loop -> watch(caller, loop));
+    }
+
     /** Falls back to this broker if there is no coordinator; it creates the offsets topic or returns an error. */
     private Endpoint coordinator(String group) {
         return coordinators
@@ -135,6 +146,30 @@ public record GrpcTransports(
         @Override
         public void discardUnlessReady(Endpoint broker) {
             shared.discardIfFailed(broker);
+        }
+    }
+
+    /** Offset lookups go to the leader. This broker serves the other calls, which no internal listener has. */
+    private record AdminChannels(Endpoint self, BrokerChannels brokers) implements BrokerChannels {
+        @Override
+        public Channel to(Endpoint broker) {
+            return new Channel() {
+                @Override
+                public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
+                    boolean ofLog = LogServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
+                    return brokers.to(ofLog ? broker : self).newCall(method, options);
+                }
+
+                @Override
+                public String authority() {
+                    return broker.toString();
+                }
+            };
+        }
+
+        @Override
+        public void discardUnlessReady(Endpoint broker) {
+            brokers.discardUnlessReady(broker);
         }
     }
 

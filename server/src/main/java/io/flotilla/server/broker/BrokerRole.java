@@ -34,6 +34,7 @@ import io.flotilla.server.diagnostics.ClusterHealthApi;
 import io.flotilla.server.diagnostics.FailedRecordGauges;
 import io.flotilla.server.diagnostics.NodeReporter;
 import io.flotilla.server.http.Health;
+import io.flotilla.server.http.api.AdminClients;
 import io.flotilla.server.http.api.Backend;
 import io.flotilla.server.jmx.BrokerBeans;
 import io.flotilla.server.jmx.LoadBeans;
@@ -362,6 +363,8 @@ public final class BrokerRole implements AutoCloseable {
                 broker.mirrors,
                 clusterHealth,
                 services.topics,
+                base.applied::image,
+                new AdminClients(services.transports, threads.pool("http-admin")),
                 base.budget,
                 version,
                 commit);

@@ -91,6 +91,7 @@ final class BrokerServices {
     final QueueApi queues;
     final QueueAdminApi queueAdmin;
     final KvApi kv;
+    final GrpcTransports transports;
     final SchemaApi schemas;
     final List<ServerServiceDefinition> client;
     final List<ServerServiceDefinition> internal;
@@ -130,10 +131,11 @@ final class BrokerServices {
         var forwardedGroups = GroupsService.definition(groups, INTERNAL, base.clock);
         Endpoint self =
                 Objects.requireNonNull(base.config.listeners().advertised().get(INTERNAL));
-        this.gatewayChannels = base.newChannels(() -> List.of(forwardedLogs, forwardedGroups));
+        this.gatewayChannels = base.newChannels(() -> ownServices(base, forwardedLogs, forwardedGroups));
+        this.transports = transports(base, self, gatewayPath, coordinator);
         this.topics = new TopicResolver(
                 base.applied::image, lookups.controllerRevision(), base.revisions::await, base.security.authorizer());
-        GatewayContext gateway = gateway(base, self, gatewayPath, engine, coordinator);
+        GatewayContext gateway = gateway(base, self, engine);
         SchemaResolver resolver = SchemaResolver.create(
                 gateway, base.schemaStore, base.security.authorizer(), base.ports.schemaWorkers());
         base.recordSubjects.complete(new RecordSubjects(resolver));
@@ -221,8 +223,35 @@ final class BrokerServices {
                 base.config.replication().probeTimeoutMs());
     }
 
-    private GatewayContext gateway(
-            BrokerContext base, Endpoint self, DataPath path, ReplicaEngine engine, GroupEngine coordinator) {
+    /** What the gateway may call on its own broker, for a caller. No listener serves this list. */
+    private List<ServerServiceDefinition> ownServices(
+            BrokerContext base, ServerServiceDefinition logs, ServerServiceDefinition groupService) {
+        return List.of(
+                logs,
+                groupService,
+                AdminService.definition(admin, INTERNAL, base.clock),
+                MetadataService.definition(metadata, INTERNAL, base.clock),
+                ShareServices.forClients(shares.admin, INTERNAL, base.clock),
+                TrashService.forClients(trashApi(base), INTERNAL, base.clock));
+    }
+
+    private static TrashApi trashApi(BrokerContext base) {
+        return new TrashApi(base.peers, base.security.authorizer(), new ControllerRevision(base.forwarder, base.clock));
+    }
+
+    private GrpcTransports transports(BrokerContext base, Endpoint self, DataPath path, GroupEngine coordinator) {
+        return new GrpcTransports(
+                self,
+                path,
+                base.ports.messages(),
+                gatewayChannels,
+                metadata,
+                base.image,
+                coordinator.hosted.locator,
+                base.calls);
+    }
+
+    private GatewayContext gateway(BrokerContext base, Endpoint self, ReplicaEngine engine) {
         return new GatewayContext(
                 self,
                 base.applied::image, // not base.image, which is updated separately and can lag behind this one
@@ -233,15 +262,7 @@ final class BrokerServices {
                 name -> isolation.isIsolatedLeader(base.applied.image(), name.topic(), name.partition()),
                 topics,
                 ids,
-                new GrpcTransports(
-                        self,
-                        path,
-                        base.ports.messages(),
-                        gatewayChannels,
-                        metadata,
-                        base.image,
-                        coordinator.hosted.locator,
-                        base.calls),
+                transports,
                 base.ports.gatewayLoops(),
                 base.ports.publishLoops(),
                 base.budget,
@@ -257,13 +278,7 @@ final class BrokerServices {
                 AdminService.quorumDefinition(admin, CLIENT, base.clock),
                 AdminService.securityDefinition(admin.security(), CLIENT, base.clock),
                 RestoreService.definition(restoreApi(base), CLIENT, base.clock),
-                TrashService.forClients(
-                        new TrashApi(
-                                base.peers,
-                                base.security.authorizer(),
-                                new ControllerRevision(base.forwarder, base.clock)),
-                        CLIENT,
-                        base.clock),
+                TrashService.forClients(trashApi(base), CLIENT, base.clock),
                 MetadataService.definition(metadata, CLIENT, base.clock),
                 GroupsService.definition(groups, CLIENT, base.clock),
                 KvServices.forClients(kv, streams, CLIENT, base.clock),

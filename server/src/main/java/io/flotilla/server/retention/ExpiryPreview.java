@@ -23,12 +23,20 @@ import java.util.stream.Collectors;
  * FlotillaException if a partition is offline.
  */
 public final class ExpiryPreview {
+    private static final long HOUR_MS = 3_600_000;
+
     private final Admin admin;
     private final long nowMs;
+    private final boolean withNextHour;
     private final GroupPositions groups;
 
-    /** @param notes receives each reason why groups may be missing, once */
-    public ExpiryPreview(Admin admin, long nowMs, Consumer<String> notes) {
+    /**
+     * @param withNextHour also counts the records that expire within an hour. That covers every record if a retention
+     *     of up to 41 days is given in seconds by mistake
+     * @param notes receives each reason why groups may be missing, once
+     */
+    public ExpiryPreview(Admin admin, long nowMs, boolean withNextHour, Consumer<String> notes) {
+        this.withNextHour = withNextHour;
         this.admin = admin;
         this.nowMs = nowMs;
         this.groups = new GroupPositions(admin, notes);
@@ -87,11 +95,17 @@ public final class ExpiryPreview {
             Map<TopicPartition, Long> ends = offsets(partitions, OffsetSpec.latest());
             String what = rules.retainingGroups().isEmpty() ? " records" : " finished jobs";
             if (rules.ms() >= 0 && rules.ms() <= nowMs) {
-                Map<TopicPartition, Long> kept = new TreeMap<>(ends);
-                offsets(partitions, OffsetSpec.forTimestamp(nowMs - rules.ms()))
-                        .forEach((partition, first) ->
-                                kept.computeIfPresent(partition, (same, end) -> first < 0 ? end : first));
-                cut(kept, rules, "up to ", what + " are older than retention.ms=" + rules.ms());
+                String limit = "retention.ms=" + rules.ms();
+                long old = cut(firstSince(nowMs - rules.ms(), ends), rules);
+                report("up to ", old, what + " are older than " + limit);
+                if (withNextHour) {
+                    // A timestamp in the future does not delay expiry.
+                    var kept = rules.ms() <= HOUR_MS ? ends : firstSince(nowMs + HOUR_MS - rules.ms(), ends);
+                    report(
+                            "up to ",
+                            cut(kept, rules) - old,
+                            (old > 0 ? " more" : "") + what + " will expire within an hour under " + limit);
+                }
             }
             if (rules.bytes() >= 0) {
                 Map<TopicPartition, Long> sizes = leaderSizes();
@@ -102,14 +116,16 @@ public final class ExpiryPreview {
                     return end - Math.round(share * (double) (end - start(partition)));
                 });
                 boolean known = sizes.keySet().containsAll(partitions);
-                cut(
-                        kept,
-                        rules,
+                report(
                         known ? "about " : "up to ",
+                        cut(kept, rules),
                         what + " exceed retention.bytes=" + rules.bytes() + (known ? "" : " (their size is unknown)"));
             }
             if (rules.compacts()) {
-                cut(ends, rules, "of ", what + ", compaction keeps only the last of each key, and none without a key");
+                report(
+                        "of ",
+                        cut(ends, rules),
+                        what + ", compaction keeps only the last of each key, and none without a key");
             }
         }
 
@@ -117,13 +133,27 @@ public final class ExpiryPreview {
             return starts.getOrDefault(partition, 0L);
         }
 
-        private void cut(Map<TopicPartition, Long> firstKept, RetentionRules rules, String before, String after) {
+        /** The first offsets with at least this timestamp, or else the ends. */
+        private Map<TopicPartition, Long> firstSince(long timestampMs, Map<TopicPartition, Long> ends) {
+            Map<TopicPartition, Long> kept = new TreeMap<>(ends);
+            offsets(List.copyOf(ends.keySet()), OffsetSpec.forTimestamp(timestampMs))
+                    .forEach((partition, first) ->
+                            kept.computeIfPresent(partition, (same, end) -> first < 0 ? end : first));
+            return kept;
+        }
+
+        /** Returns the number of records below these offsets that no group retains. */
+        private long cut(Map<TopicPartition, Long> firstKept, RetentionRules rules) {
             long records = 0;
             for (var kept : firstKept.entrySet()) {
                 long offset = Math.min(kept.getValue(), groups.firstUnfinished(rules.retainingGroups(), kept.getKey()));
                 records += Math.max(0, offset - start(kept.getKey()));
                 cuts.merge(kept.getKey(), offset, Math::max);
             }
+            return records;
+        }
+
+        private void report(String before, long records, String after) {
             if (records > 0) {
                 lines.accept(before + records + after);
             }

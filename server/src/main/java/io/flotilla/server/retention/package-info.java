@@ -1,4 +1,4 @@
-/** Finds out which records retention and compaction would delete. It knows a cluster only through an admin client. */
+/** Finds out which records a change would delete, and which the trash keeps. It asks through an admin client. */
 @NullMarked
 package io.flotilla.server.retention;
 

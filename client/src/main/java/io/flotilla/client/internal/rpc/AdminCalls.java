@@ -31,7 +31,7 @@ public final class AdminCalls {
     /** A description of all topics or log directories grows with the cluster: this fits millions of replicas. */
     private static final int RESPONSE_BYTES_MAX = 256 << 20;
 
-    private final ChannelPool channels;
+    private final BrokerChannels channels;
     private final List<Endpoint> bootstrap;
     private final Timeouts timeouts;
     private final Clock clock;
@@ -48,7 +48,7 @@ public final class AdminCalls {
     public record Timeouts(long callMs, long attemptMs, Backoff.Limits pauses) {}
 
     public AdminCalls(
-            ChannelPool channels, List<Endpoint> bootstrap, Timeouts timeouts, Clock clock, RandomGenerator random) {
+            BrokerChannels channels, List<Endpoint> bootstrap, Timeouts timeouts, Clock clock, RandomGenerator random) {
         this.channels = channels;
         this.bootstrap = List.copyOf(bootstrap);
         this.timeouts = timeouts;

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /** A queue's default configs, and which of its parts each config belongs to. Checks throw a FlotillaException. */
-final class QueueConfigs {
+public final class QueueConfigs {
     static final String DEAD_LETTER_TOPIC = GroupConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME.key();
 
     static final String SOURCE = GroupConfigKey.SHARE_SOURCE_TOPIC.key();
@@ -57,7 +57,7 @@ final class QueueConfigs {
      *
      * @param source empty unless the queue is bound
      */
-    static void check(String queue, String source, String key, String value) {
+    public static void check(String queue, String source, String key, String value) {
         if (key.equals(SOURCE) && !value.equals(source)) {
             throw FlotillaError.notApplied(
                             ErrorCode.INVALID_CONFIG,
@@ -86,7 +86,7 @@ final class QueueConfigs {
     }
 
     /** Of the topic and the group. A failing job is retried for about 8.5 minutes. */
-    static Map<String, String> defaults(String queue) {
+    public static Map<String, String> defaults(String queue) {
         Map<String, String> configs = retained(queue);
         configs.put(DEAD_LETTER_TOPIC, Queues.deadLetters(queue));
         configs.put(GroupConfigKey.ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE.key(), "true");
@@ -123,7 +123,7 @@ final class QueueConfigs {
     }
 
     /** Includes misspelt share.* keys, so that their error lists the group configs. */
-    static boolean isOfGroup(String key) {
+    public static boolean isOfGroup(String key) {
         return key.startsWith("share.") || GroupConfigKey.named(key).isPresent();
     }
 

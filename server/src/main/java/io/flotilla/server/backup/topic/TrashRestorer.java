@@ -22,6 +22,7 @@ import io.flotilla.proto.v1.TrashCause;
 import io.flotilla.proto.v1.TrashEntry;
 import io.flotilla.proto.v1.TrashedTopic;
 import io.flotilla.server.input.ErrorMessages;
+import io.flotilla.server.retention.TrashContents;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -30,7 +31,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -111,7 +111,7 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
         long records = copy(last, as, partitions, space, listing.failures().keySet());
         describeResult(last, as, records, partitions.size(), suffered);
         List<String> undone = entries.stream()
-                .map(found -> nameOf(found.entry().getCause()))
+                .map(found -> TrashContents.nameOf(found.entry().getCause()))
                 .distinct()
                 .sorted()
                 .toList();
@@ -126,22 +126,6 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
         partitions.forEach(partition ->
                 partition.omissions().forEach(line -> all.add(topic + "-" + partition.number() + ": " + line)));
         return all;
-    }
-
-    /** As the command prints it, such as {@code topic-deletion}. */
-    public static String nameOf(TrashCause cause) {
-        return cause.name().replace("TRASH_CAUSE_", "").replace('_', '-').toLowerCase(Locale.ROOT);
-    }
-
-    /** Whether any of the entries has, or had, an offset that no restore has moved to a topic. */
-    public static boolean hasRecords(List<TrashAdmin.Entry> entries) {
-        return entries.stream()
-                .flatMap(found -> found.entry().getLogsList().stream())
-                .anyMatch(log -> log.hasMoved()
-                        ? log.getSegmentsCount() > 0
-                        : log.getLogEndOffset() > log.getStartOffset()
-                                || (log.getStartOffset() > 0
-                                        && entries.get(0).entry().getTopic().getTiered()));
     }
 
     /** @param resumed the id of the topic that an earlier run has chosen, or empty */
@@ -161,7 +145,7 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
         if (!resumed.isEmpty() && byId.get(Ids.topic(resumed).toString()) instanceof List<TrashAdmin.Entry> chosen) {
             return chosen;
         }
-        byId.values().removeIf(ofOneTopic -> !hasRecords(ofOneTopic));
+        byId.values().removeIf(ofOneTopic -> !TrashContents.hasRecords(ofOneTopic));
         if (byId.isEmpty()) {
             throw new IOException("the trash has nothing of topic '" + topic + "'"
                     + topicId.map(id -> " with id " + ErrorMessages.excerpt(id)).orElse("")

@@ -60,6 +60,11 @@ record ApiCall(
                 execute(failure == null ? () -> next.accept(result) : () -> exchange.fail(failure)));
     }
 
+    /** Like {@link #then}, for a task that blocks on an admin client with the caller's permissions. */
+    <T> void withAdmin(AdminClients.Task<T> task, Consumer<T> next) {
+        then(backend.clients().run(caller, task), next);
+    }
+
     /** Like {@link #then}, and charges the result until the step has run. */
     <T> void thenCharged(CompletionStage<T> stage, Consumer<T> next) {
         then(stage.thenApply(this::charge), result -> {

@@ -16,7 +16,9 @@ import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.gateway.queue.admin.QueueAdminApi;
 import io.flotilla.gateway.schema.SchemaApi;
 import io.flotilla.mirror.MirrorApi;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.server.diagnostics.ClusterHealthApi;
+import java.util.function.Supplier;
 
 /** The parts of a running broker that the HTTP API calls. */
 public record Backend(
@@ -36,6 +38,8 @@ public record Backend(
         MirrorApi mirrors,
         ClusterHealthApi health,
         TopicResolver topics,
+        Supplier<MetadataImage> image,
+        AdminClients clients,
         MemoryBudget budget,
         String version,
         String commit) {}

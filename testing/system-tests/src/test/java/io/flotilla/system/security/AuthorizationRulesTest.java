@@ -202,6 +202,10 @@ class AuthorizationRulesTest {
             authenticated: GET /v1/openapi.yaml, GET /v1/cluster, GET /v1/principal
             topic.ALTER: POST /v1/topics/{topic}/partitions
             topic.ALTER_CONFIGS: POST /v1/topics/{topic}/configs
+            topic.ALTER_CONFIGS: POST /v1/topics/{topic}/cost
+            topic.DESCRIBE_CONFIGS: GET /v1/topics/{topic}/deletion
+            cluster.DESCRIBE: GET /v1/trash
+            jobs.ALTER_CONFIGS: POST /v1/queues/{queue}/cost
             topic.READ: GET /v1/topics/{topic}/newest, GET /v1/topics/{topic}/oldest
             topic.DESCRIBE: GET /v1/topics/{topic}/consumers
             topic.DESCRIBE cluster.DESCRIBE: GET /v1/topics/{topic}/size
@@ -520,6 +524,7 @@ class AuthorizationRulesTest {
                                 "GROUP_ID_NOT_FOUND",
                                 "COORDINATOR_LOAD_IN_PROGRESS",
                                 "there is no queue",
+                                "there is no topic named 'chores'",
                                 "the offset is missing",
                                 "the receipt is malformed",
                                 "INVALID_RECORD_STATE",
@@ -544,7 +549,8 @@ class AuthorizationRulesTest {
             case "POST /v1/transactions" ->
                 "{'transactional_id':'subject','sequence':1,'topics':[{'topic':'subject','records':[{'value':'v'}]}]}";
             case "POST /v1/topics/{topic}/partitions" -> "{'count':1}";
-            case "POST /v1/topics/{topic}/configs" -> "{'changes':[{'key':'retention.ms'}]}";
+            case "POST /v1/topics/{topic}/configs", "POST /v1/topics/{topic}/cost", "POST /v1/queues/{queue}/cost" ->
+                "{'changes':[{'key':'retention.ms'}]}";
             case "POST /v1/groups/{group}/configs" -> "{'changes':[{'key':'share.filter'}]}";
             case "POST /v1/share-groups/{group}/redrive" -> "{'topic':'subject'}";
             case "POST /v1/queues" -> "{'name':'chores'}";

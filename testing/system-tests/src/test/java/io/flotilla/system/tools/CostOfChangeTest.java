@@ -2,6 +2,7 @@ package io.flotilla.system.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cli.Main;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewTopic;
@@ -12,12 +13,21 @@ import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.security.ResourcePattern;
+import io.flotilla.system.support.HttpApiSpec;
 import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.system.support.Scrape;
 import io.flotilla.testkit.internal.Await;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +36,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A config change says which records it deletes. The brokers' files keep records for 20 days. */
 @Tag("system")
@@ -35,6 +46,7 @@ class CostOfChangeTest {
     private static final Map<String, String> SERVER = Map.of(
             "log.retention.hours", "480",
             "log.retention.check.interval.ms", "3600000",
+            "http.api.enable", "true",
             "offsets.topic.num.partitions", "1",
             "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
             "allow.everyone.if.no.acl.found", "true");
@@ -79,10 +91,88 @@ class CostOfChangeTest {
     void changeThatDeletesNothingPrintsNoWarning() {
         create("young", Map.of("retention.ms", "86400000"), 0, 5);
 
-        assertThat(alterTopic("young", "--add-config retention.ms=3600000,retention.bytes=1000000")
+        assertThat(alterTopic("young", "--add-config retention.ms=7200000,retention.bytes=1000000")
                         .err())
                 .isEmpty();
         assertThat(alterTopic("young", "--delete-config retention.ms").err()).isEmpty();
+    }
+
+    @Test
+    void recordsThatAreAboutToExpireAreCountedApart() {
+        create("soon", FOREVER, 3, 2);
+        write("soon", 1, 4);
+        write("soon", 0, 8);
+        commit("audit", "soon", 5);
+
+        assertThat(alterTopic("soon", "--add-config retention.ms=88200000 --validate-only")
+                        .err()
+                        .lines())
+                .containsExactly(
+                        "warning: this change deletes records:",
+                        "  soon: up to 2 records are older than retention.ms=88200000",
+                        "  soon: up to 4 more records will expire within an hour under retention.ms=88200000",
+                        "  soon: group audit has not read 1 of them");
+        assertThat(alterTopic("soon", "--add-config retention.ms=60000 --validate-only")
+                        .err())
+                .contains("up to 6 records are older", "up to 8 more records will expire");
+    }
+
+    @Test
+    void everyBrokerCountsOverHttpAndListsTheTrashOfAll() throws Exception {
+        create("remote", FOREVER, 10, 9);
+        commit("readers", "remote", 2);
+        cluster.createTopic(new NewTopic("dropped", 1, 3));
+        write("dropped", 0, 6);
+        cluster.admin().deleteTopics(List.of("dropped")).get(0).orThrow();
+        var spec = new HttpApiSpec(
+                Scrape.get(cluster.layout().http(1), "/v1/openapi.yaml").body());
+
+        for (int node = 1; node <= 3; node++) {
+            String cost = http(
+                    node,
+                    "/v1/topics/remote/cost",
+                    "{\"changes\":[{\"key\":\"retention.ms\",\"value\":\"86400000\"}]}");
+            spec.checkResponse("POST", "/v1/topics/remote/cost", 200, new ObjectMapper().readTree(cost));
+            assertThat(cost).contains("up to 9 records are older", "group readers has not read 7", "\"gaps\":[]");
+            String trash = Scrape.get(cluster.layout().http(node), "/v1/trash?topic=dropped")
+                    .body();
+            spec.checkResponse("GET", "/v1/trash", 200, new ObjectMapper().readTree(trash));
+            assertThat(trash).containsOnlyOnce("\"offsets\":6,").contains("\"gaps\":[]");
+            String deletion = Scrape.get(cluster.layout().http(node), "/v1/topics/remote/deletion")
+                    .body();
+            spec.checkResponse("GET", "/v1/topics/remote/deletion", 200, new ObjectMapper().readTree(deletion));
+            assertThat(deletion).contains("\"trash_retention_ms\":86400000,\"room\":\"ENOUGH\"");
+        }
+        assertThat(retentionMs("remote")).isEqualTo("-1");
+    }
+
+    @Test
+    void deletionPreviewForeseesThatAFullDiskKeepsNothing(@TempDir Path dir) throws Exception {
+        Map<String, String> server = new HashMap<>(SERVER);
+        server.put("log.free.bytes.min", Long.toString(Files.getFileStore(dir).getUsableSpace() / 3 * 2));
+        try (var own = InProcessCluster.ofNodes(1, server).start()) {
+            own.createTopic(new NewTopic("crowded", 1, 1));
+            write(own, "crowded", 0, 4);
+            String http = own.layout().http(1);
+
+            assertThat(Scrape.get(http, "/v1/topics/crowded/deletion").body()).contains("LACKING");
+            own.admin().deleteTopics(List.of("crowded")).get(0).orThrow();
+            Await.until(
+                    "the records are evicted",
+                    TIMEOUT,
+                    () -> Scrape.get(http, "/v1/trash").body().contains("\"offsets\":0,\"evicted_offsets\":4"));
+        }
+    }
+
+    @Test
+    void deletedKeyOfAQueueCountsWithTheQueuesDefault() {
+        run("queues --create --queue reports --partitions 1 --config retention.ms=864000000");
+        write("reports", 2, 3);
+        run("queues --cancel --queue reports --partition 0 --offset 0");
+
+        assertThat(run("queues --alter --queue reports --delete-config retention.ms")
+                        .err())
+                .contains("reports: up to 1 finished jobs are older than retention.ms=3600000");
     }
 
     @Test
@@ -261,6 +351,16 @@ class CostOfChangeTest {
             cluster.startInOrder(holder);
             cluster.awaitReady(3);
             cluster.awaitFullIsr();
+        }
+    }
+
+    private static String http(int node, String path, String body) throws Exception {
+        var request = HttpRequest.newBuilder(
+                        URI.create("http://" + cluster.layout().http(node) + path))
+                .POST(HttpRequest.BodyPublishers.ofString(body));
+        try (var client = HttpClient.newHttpClient()) {
+            return client.send(request.build(), HttpResponse.BodyHandlers.ofString())
+                    .body();
         }
     }
 

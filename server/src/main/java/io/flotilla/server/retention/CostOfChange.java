@@ -1,12 +1,14 @@
-package io.flotilla.cli.common;
+package io.flotilla.server.retention;
 
 import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterDescription.BrokerDescription;
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigEntry.Source;
 import io.flotilla.client.ConfigResource;
+import io.flotilla.client.OperationResult;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TrashAdmin;
+import io.flotilla.gateway.queue.admin.QueueConfigs;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicConfigKey;
@@ -14,9 +16,6 @@ import io.flotilla.model.time.SystemClock;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.v1.TrashedTopic;
 import io.flotilla.server.input.ErrorMessages;
-import io.flotilla.server.retention.ConfigLayers;
-import io.flotilla.server.retention.ExpiryPreview;
-import io.flotilla.server.retention.RetentionRules;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,8 +29,8 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
 /**
- * Warns of the records that a config change will delete. It never fails the change, and delays it only for a fixed
- * time, because scripts alter configs too.
+ * Counts the records that a config change will delete, for the command line tools and the HTTP API. It fails only an
+ * invalid change, and delays the others only for a fixed time, because scripts alter configs too.
  */
 public final class CostOfChange {
     /** For a change that is then applied. */
@@ -42,14 +41,46 @@ public final class CostOfChange {
     private final Admin admin;
     private final ConfigResource resource;
     private final List<ConfigChange> changes;
+    private final Map<ConfigResource, List<ConfigChange>> validated;
     private final Queue<String> losses = new ConcurrentLinkedQueue<>();
     private final Queue<String> gaps = new ConcurrentLinkedQueue<>();
 
+    /**
+     * @param losses a line for each kind of record that is deleted, and for each group that has not read them
+     * @param gaps a line for each reason why more may be deleted
+     */
+    public record Estimate(List<String> losses, List<String> gaps) {}
+
     /** @param admin is in use until the caller closes it */
     public CostOfChange(Admin admin, ConfigResource resource, List<ConfigChange> changes) {
+        this(admin, resource, Map.of(resource, changes));
+    }
+
+    private CostOfChange(Admin admin, ConfigResource resource, Map<ConfigResource, List<ConfigChange>> validated) {
         this.admin = admin;
         this.resource = resource;
-        this.changes = changes;
+        this.changes = validated.getOrDefault(resource, List.of());
+        this.validated = validated;
+    }
+
+    /** For the changes of an AlterQueue request, in which a deleted key returns to the queue's default. */
+    public static CostOfChange ofQueue(Admin admin, String queue, List<ConfigChange> changes) {
+        ConfigResource topic = ConfigResource.topic(queue);
+        Map<ConfigResource, List<ConfigChange>> byResource = new HashMap<>();
+        for (ConfigChange change : changes) {
+            String key = change.key();
+            boolean ofGroup = QueueConfigs.isOfGroup(key);
+            if (!ofGroup) { // the checks of a group's keys need the queue's source
+                change.value().ifPresent(value -> QueueConfigs.check(queue, "", key, value));
+            }
+            String value = change.value().orElse(QueueConfigs.defaults(queue).get(key));
+            byResource
+                    .computeIfAbsent(
+                            ofGroup ? new ConfigResource(ConfigResource.Type.GROUP, queue) : topic,
+                            first -> new ArrayList<>())
+                    .add(value == null ? change : ConfigChange.set(key, value));
+        }
+        return new CostOfChange(admin, topic, byResource);
     }
 
     /** Whether the change touches a config that can delete records. */
@@ -58,10 +89,26 @@ public final class CostOfChange {
                 && changes.stream().anyMatch(change -> ConfigLayers.has(change.key()));
     }
 
-    /** Prints nothing if the change deletes no record. Call it once, before the change. */
+    /** Prints the {@link #estimate}, or nothing if the change deletes no record. */
     public void print(PrintWriter err, Duration limit) throws InterruptedException {
+        Estimate estimate = estimate(limit);
+        if (!estimate.losses.isEmpty()) {
+            err.println("warning: this change deletes records:");
+            estimate.losses.forEach(line -> err.println("  " + line));
+        }
+        estimate.gaps.forEach(line -> err.println("warning: " + line));
+        err.flush();
+    }
+
+    /**
+     * Call it once, before the change.
+     *
+     * @throws FlotillaException if the cluster would refuse the change
+     */
+    public Estimate estimate(Duration limit) throws InterruptedException {
+        admin.validateConfigs(validated).forEach(OperationResult::orThrow);
         if (!isPossible()) {
-            return;
+            return new Estimate(List.of(), List.of());
         }
         Thread counting = new Thread(this::count, "cost-of-change");
         counting.setDaemon(true);
@@ -72,12 +119,7 @@ public final class CostOfChange {
             unknown.add("the change may delete records that could not be counted within " + limit.toSeconds() + " s");
             counting.interrupt();
         }
-        if (!losses.isEmpty()) {
-            err.println("warning: this change deletes records:");
-            losses.forEach(line -> err.println("  " + line));
-        }
-        unknown.forEach(line -> err.println("warning: " + line));
-        err.flush();
+        return new Estimate(List.copyOf(losses), unknown);
     }
 
     private void count() {
@@ -99,7 +141,7 @@ public final class CostOfChange {
     }
 
     private void countInLogs(Map<Integer, ConfigLayers> brokers) {
-        var preview = new ExpiryPreview(admin, new SystemClock().wallMs(), gaps::add);
+        var preview = new ExpiryPreview(admin, new SystemClock().wallMs(), /* withNextHour= */ true, gaps::add);
         List<String> uncounted = new ArrayList<>();
         for (TopicDescription topic : topics()) {
             if (Thread.currentThread().isInterrupted()) {
@@ -171,7 +213,7 @@ public final class CostOfChange {
         Set<TopicId> live = topics().stream().map(TopicDescription::id).collect(Collectors.toSet());
         Map<String, ConfigLayers> liveLayers = new HashMap<>();
         long nowMs = new SystemClock().wallMs();
-        losses.addAll(TrashLoss.lines(listing, found -> {
+        losses.addAll(TrashContents.losses(listing, found -> {
             TrashedTopic topic = found.entry().getTopic();
             boolean exists = live.contains(Ids.topic(topic.getId()));
             if (!shortened.contains(found.brokerId()) || (ofTopic && !exists)) {
