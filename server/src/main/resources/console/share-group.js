@@ -45,7 +45,7 @@ export const sum = (partitions, counter) => partitions.reduce((all, partition) =
 
 /** Unlike a queue's, its dead letters include those that were redriven. @param {ShareGroup} group @returns {Summary} */
 export const summarize = ({ partitions, warnings }) => ({
-  depth: total(partitions.map(({ depth }) => depth)),
+  depth: !partitions.length && missingAcls("TOPIC") ? undefined : total(partitions.map(({ depth }) => depth)),
   oldest_age_ms: partitions.reduce((oldest, partition) => Math.max(oldest, partition.oldest_age_ms ?? 0), 0),
   locked: sum(partitions, "locked"),
   waiting: sum(partitions, "waiting"),
@@ -182,12 +182,14 @@ export function showShareGroup(page, name, actions) {
     const topics = new Set(group.partitions.map(({ topic }) => topic));
     [source = ""] = topics;
     filter = group.filter ?? "";
-    bind.hidden = topics.size !== 1 || source === name;
-    edit.hidden = false;
+    const seesConfigs = group.dead_letter_topic !== undefined;
+    // Both dialogs start from the filter, and would replace one that the user cannot see.
+    bind.hidden = !seesConfigs || topics.size !== 1 || source === name;
+    edit.hidden = !seesConfigs;
     pause.show(group.warnings.some((warning) => warningKind(warning) === "paused"));
     deadLetterTopic = group.dead_letter_topic ?? "";
     retry.hidden = deadLetterTopic !== "" || sum(group.partitions, "dead_lettering") === 0;
-    routing.show(group, group.partitions, group.dead_letter_topic !== undefined);
+    routing.show(group, group.partitions, seesConfigs);
     progress.show(summarize(group), group.partitions, group.dead_letter_topic);
   };
 }

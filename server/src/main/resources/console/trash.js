@@ -4,6 +4,7 @@ import { Alert, card, confirmLoss, div, fill, h, muted } from "./dom.js";
 import { count, duration, time } from "./format.js";
 import { isLoggedIn } from "./login.js";
 import { Table } from "./table.js";
+import { missingAcls } from "./user.js";
 
 /** @import {Cluster, ListedTopic} from "./api.js" */
 /** @import {Page} from "./page.js" */
@@ -95,6 +96,7 @@ class TrashCard {
       this.element.hidden = false;
       throw error;
     });
+    this.#table.caveat = () => missingAcls("TOPIC");
     this.#table.show(rows).hidden = !rows.length;
     fill(this.#notes, rows.length > 0 && muted(advice(rows)), ...gaps.map((gap) => div("notice warn", gap)));
     this.element.hidden = !rows.length && !gaps.length;

@@ -160,6 +160,7 @@ test("the manual's viewer is told which ACL hides transactions and a filter", as
     await open(`queues/${group}`);
     await page.getByRole("heading", { name: group }).waitFor();
     await see("Seeing the filter, if there is one, needs DescribeConfigs on the group");
+    assert.equal(await page.getByRole("button", { name: /Edit filter|Make it a queue/ }).count(), 0);
   }
   await see("Seeing all configs needs DescribeConfigs on the group.");
   await shoot("viewer-queue");
