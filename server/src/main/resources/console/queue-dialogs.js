@@ -170,7 +170,7 @@ export function deleteLetter(name, { partition, offset, topic_id }, report) {
 
 /** @param {string} name @param {string} source if the queue is bound */
 export function deleteQueue(name, source = "") {
-  confirmDeletion("queue", name, `all its jobs, dead letters and configs${source && `, but not topic ${source}`}`, async () => {
+  confirmDeletion("queue", name, `all its jobs, dead letters and configs${source && `, but not topic ${source}. The trash does not keep which records of ${source} are unfinished jobs`}`, async () => {
     await request("DELETE", url(["queues", name]));
     location.hash = "#/queues";
   });

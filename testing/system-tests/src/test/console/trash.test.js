@@ -51,6 +51,7 @@ before(async () => {
 after(() => cluster.close());
 
 test("a deleted topic is listed with its deadline, its page leads to the trash, and the command restores it", async () => {
+  assert.deepEqual(await cluster.api("trash"), { removals: [], gaps: [] }); // not even the topic of the first write
   await create("orders", numbered("order", 7));
   await open("topics/orders");
   await click("Delete topic");

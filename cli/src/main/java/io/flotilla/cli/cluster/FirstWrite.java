@@ -10,6 +10,7 @@ import io.flotilla.client.TopicResult;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.time.Clock;
 import io.flotilla.server.input.ErrorMessages;
 import java.time.Duration;
@@ -28,6 +29,9 @@ final class FirstWrite {
     private static final int REPLICAS_MAX = 3;
     private static final long PAUSE_MS = 50;
     private static final Duration DELETION_TIMEOUT = Duration.ofSeconds(30);
+
+    /** Otherwise every new cluster's trash would list the topic. */
+    private static final Map<String, String> NO_TRASH = Map.of(TopicConfigKey.TRASH_RETENTION_MS.key(), "0");
 
     private final Admin admin;
     private final Map<String, String> config;
@@ -53,7 +57,7 @@ final class FirstWrite {
         try (Interrupt interrupt = new Interrupt()) {
             interrupt.onInterrupt(this::deleteOnce);
             try {
-                create(new NewTopic(topic, 1, replicas), deadlineNanos);
+                create(new NewTopic(topic, 1, replicas).withConfigs(NO_TRASH), deadlineNanos);
                 write(deadlineNanos);
             } catch (CommandFailure | FlotillaException e) {
                 deleteTopic(deadlineNanos).ifPresent(warning);
@@ -72,7 +76,10 @@ final class FirstWrite {
         Optional<FlotillaError> refusal = refusal(() -> admin.createTopics(List.of(wanted)));
         while (refusal.isPresent() && refusal.get().code() != ErrorCode.TOPIC_ALREADY_EXISTS) {
             FlotillaError error = refusal.get();
-            if (!error.code().retriable() || clock.nanos() - deadlineNanos > 0) {
+            if (!error.code().retriable() && !wanted.configs().isEmpty()) { // as below the trash's feature level
+                create(wanted.withConfigs(Map.of()), deadlineNanos);
+                return;
+            } else if (!error.code().retriable() || clock.nanos() - deadlineNanos > 0) {
                 throw new CommandFailure("could not create the topic for the first write: " + error);
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
