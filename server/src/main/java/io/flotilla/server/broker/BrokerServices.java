@@ -147,7 +147,6 @@ final class BrokerServices {
         this.schemas = SchemaApi.create(resolver, shares.admin::topicsOf);
         this.admin = adminApi(base, remote);
         this.queues = new QueueApi(gateway, json, shares.router, base.security.authorizer());
-
         this.queueAdmin = new QueueAdminApi(gateway, admin, groups, shares.admin, queues, publish);
         this.kv = new KvApi(gateway, kvStore, base.security.authorizer());
         this.clientPath = path(base, lookups, rpc, CLIENT, base.traffic.ofClients());
