@@ -62,6 +62,7 @@ export class Connection {
   readonly floatSchemas = new Map<number, { text: string; references: object[] }>();
   /** By subject, the ids of the last version that was taken for its doubles, and of the one that it replaced. */
   readonly widened = new Map<string, [number, number]>();
+  wideningFailedAt = -Infinity;
   readonly streamPatience = new Patience();
   grantsLeases = true;
   readonly retryTimeoutMs: number;

@@ -308,6 +308,11 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
     await this.#sends.settled(this.#first + this.processed);
   }
 
+  /** A loop that is never resumed would otherwise own the sends of other clients for ever. */
+  override drain(timeoutMs: number): Promise<boolean> {
+    return super.drain(timeoutMs).finally(() => this.#sends.end());
+  }
+
   protected open(metadata: Metadata): MemberStream {
     const removed = `the member was removed from group '${this.subscribe.group}', which gets its records again`;
     const tooSlow = `${removed}: ${this.advice(this.#limit)}`;

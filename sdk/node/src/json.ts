@@ -45,6 +45,8 @@ function fits(text: string): boolean {
   const number = Number(text);
   if (isInteger(text)) return Number.isSafeInteger(number);
   if (String(number) === text) return true;
+  // `stringify` would write the number's value. Only with an exponent does the text stand for a double.
+  if (isMisprinted(number) && !/e/i.test(text)) return false;
   // Java, and so the broker, prints at least two digits: 5e-324 as 4.9E-324.
   return [number.toExponential(), number.toExponential(1)].map(digitsOf).includes(digitsOf(text));
 }

@@ -13,7 +13,7 @@ import { method, type PublishRecord } from "./wire.js";
 const OLDEST = -2;
 /** A float keeps six digits, so a number that it rounds has at least four on one side of its point. */
 const LONG_FRACTION = /\.\d{4}|\d{4}\./;
-const WIDEN_MS = 1_000;
+const [WIDEN_MS, PAUSE_MS] = [1_000, 5_000];
 
 const defaultOf = (subject: string) => ({ subject, version: subject.endsWith("-key") ? OLDEST : 0 });
 
@@ -40,7 +40,9 @@ export async function widen(connection: Connection, topic: string, records: Iter
   const own = connection.floatSchemas.get(ownId);
   if (!own || !Iterator.from(records).some(({ valueJson }) => valueJson && LONG_FRACTION.test(valueJson))) return;
   // An outage of the registry must not stop a publisher whose schema the brokers have cached.
+  if (performance.now() < connection.wideningFailedAt + PAUSE_MS) return;
   const latest = (await connection.attempt(getVersion, { subject }, WIDEN_MS).catch(() => undefined))?.version;
+  if (!latest) connection.wideningFailedAt = performance.now();
   if (!latest || connection.widened.get(subject)?.includes(latest.id)) return;
   const { text, references } = latest.schema;
   if (text.split("double").length > own.text.split("double").length || !isDeepStrictEqual(references, own.references)) {

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { connect } from "flotilla-client";
+import { Connection } from "../dist/connection.js";
 import { ConsumedRecord } from "../dist/records.js";
 
 const ID = { name: "id", type: "int" };
@@ -231,6 +232,15 @@ test("a large number is published as its value, or refused in a key", async () =
   await rejects(publish({ id: 1 }, { keyJson: 2 ** 60 }), { name: "TypeError", message: /1152921504606846976/ });
 });
 
+test("a large decimal with few digits is forwarded unchanged", async () => {
+  const schemaId = await register("any", "{}", "JSON");
+  await publish(JSON.rawJSON("1234567890123450000.00"), { schemaId });
+
+  await publish((await decoded())[0].json, { schemaId });
+
+  deepEqual((await decoded()).map((record) => record.text), Array(2).fill("1234567890123450000.00"));
+});
+
 test("a result keeps the header of a schema only with the bytes that it describes", async () => {
   const named = encoded(0).subarray(0, 5);
   await client.publish(name, "\x02", { key: "\x04", headers: { __key_schema_id: named, __value_schema_id: named } });
@@ -252,6 +262,22 @@ test("a running publisher uses a float that has become a double", async () => {
   await publish({ id: 2, ratio: 1 / 3 });
 
   deepEqual((await decoded()).map((record) => record.json.ratio), [0.33333334, 1 / 3]);
+});
+
+test("a publisher of floats does not wait for an unavailable registry in each request", async (context) => {
+  await registerFields(ID, real("ratio", "float"));
+  await publish({ id: 0 });
+  const { attempt } = Connection.prototype;
+  let failed = 0;
+  context.mock.method(Connection.prototype, "attempt", async function (rpc, request, ...others) {
+    if (!request.subject) return attempt.call(this, rpc, request, ...others);
+    failed++;
+    throw new Error("no response");
+  });
+
+  for (const number of [1, 2, 3]) await publish({ id: number, ratio: 1 / 3 });
+
+  equal(failed, 1);
 });
 
 test("a transaction uses a double, unless its version lacks a field", async () => {

@@ -5,6 +5,7 @@ import { randomUUID } from "node:crypto";
 import { afterEach, beforeEach, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "flotilla-client";
+import { guessOwners } from "../dist/sends.js";
 
 const NUMBERS = ["0", "1", "2", "3", "4", "5"];
 /** The topics have no such partition. */
@@ -252,6 +253,16 @@ test("a job whose send fails without its context and in another client is retrie
 
   await assertOnlyOddJobsRanAgain();
   await rejects(other.flush(), { message: /^3 records have failed/ });
+});
+
+test("a loop that was left unfinished owns no sends once its client has closed", async () => {
+  const other = await open();
+  await other.consume(name, { group })[Symbol.asyncIterator]().next();
+  equal(inPool(guessOwners).length, 1);
+
+  await other.close(1);
+
+  equal(inPool(guessOwners), undefined);
 });
 
 test("a detached client sends for no job", async (context) => {

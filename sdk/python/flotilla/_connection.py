@@ -88,6 +88,7 @@ class Connection:
         self.float_schemas: dict[int, Any] = {}
         # By subject, the ids of the last version that was taken for its doubles, and of the one that it replaced.
         self.widened: dict[str, tuple[int, int]] = {}
+        self.widening_failed_at = -math.inf
         if any(other.pid != self.pid for other in self._open.copy()):  # gRPC would hang.
             cause = "the parent process was using gRPC when it forked, as for a loop, a worker or a lock"
             advice = "end those first, drop gunicorn's --preload, or use multiprocessing's start method 'spawn'"

@@ -18,6 +18,8 @@ def _parse_number(text: str) -> float | Decimal:
     if (len(text) <= 16 and 1e-300 < abs(number) < 1e300) or (printed := repr(number)) == text:
         return number
     exact = Decimal(text)
+    if 2**53 < abs(number) < 1e21 and "e" not in text.lower() and exact != int(number):
+        return exact  # `dump` would write the float's value. Only with an exponent does the text stand for a float.
     # Java, and so the broker, prints at least two digits: 5e-324 as 4.9E-324.
     return number if exact == Decimal(printed) or exact == Decimal(f"{number:.1e}") else exact
 

@@ -293,5 +293,5 @@ class Publisher:
         if failure:
             self.failures.reported = True
             for sends in running.copy():
-                sends.on_flush_failed()
+                sends.on_flush_failed(self)
             raise failure

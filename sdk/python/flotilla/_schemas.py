@@ -5,6 +5,7 @@ digits that a float would round.
 """
 
 import re
+import time
 from collections.abc import Callable, Iterable
 
 from ._connection import Connection, Retry
@@ -15,7 +16,7 @@ from .v1.stream_pb2 import PublishRecord, TransactRequest
 _OLDEST = -2
 # A float keeps six digits, so a number that it rounds has at least four on one side of its point.
 _LONG_FRACTION = re.compile(rb"\.\d{4}|\d{4}\.")
-_WIDEN_SECONDS = 1
+_WIDEN_SECONDS, _PAUSE_SECONDS = 1, 5
 
 
 def has_default_schema(record: PublishRecord) -> bool:
@@ -35,10 +36,13 @@ def widen(connection: Connection, topic: str, texts: Iterable[bytes]) -> None:
     own_id = connection.schema_ids.get(subject, 0)
     if not (own := connection.float_schemas.get(own_id)) or not any(map(_LONG_FRACTION.search, texts)):
         return
+    if time.monotonic() < connection.widening_failed_at + _PAUSE_SECONDS:
+        return
     try:
         request = GetSchemaVersionRequest(subject=subject)
         latest = connection.attempt("GetSchemaVersion", request, _WIDEN_SECONDS).version
     except Error:
+        connection.widening_failed_at = time.monotonic()
         return  # An outage of the registry must not stop a publisher whose schema the brokers have cached.
     new = latest.schema
     may_be_wider = new.text.count("double") > own.text.count("double") or new.references != own.references

@@ -70,10 +70,11 @@ class Sends:
         if self._unstored.get(delivery) == self._position():
             self._unstored.pop(delivery, None)
 
-    def on_flush_failed(self) -> None:
-        """A thread without a context that has learned of its own records has handled them."""
+    def on_flush_failed(self, publisher: object) -> None:
+        """A thread without a context that has learned of its own records in this publisher has handled them."""
         for delivery in self.failed():
-            if isinstance(delivery._owners, Guessed) and delivery._owners.thread == threading.get_ident():
+            is_own = isinstance(delivery._owners, Guessed) and delivery._owners.thread == threading.get_ident()
+            if is_own and delivery._topic.publisher is publisher:
                 self.on_raised(delivery)
 
     def forget(self, failed: list["Delivery"]) -> None:

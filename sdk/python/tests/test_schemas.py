@@ -12,6 +12,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
 from typing import Any
+from unittest import mock
 
 import grpc
 
@@ -270,6 +271,14 @@ class SchemasTest(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, "1152921504606846976"):
             self.client.publish(self.name, json={"id": 1}, key_json=2.0**60)
 
+    def test_large_decimal_with_few_digits_is_forwarded_unchanged(self) -> None:
+        schema_id = self.register("any", "{}", "JSON")
+        self.client.publish(self.name, json=Decimal("1234567890123450000.00"), schema_id=schema_id)
+
+        self.client.publish(self.name, json=self.decoded()[0].json, schema_id=schema_id)
+
+        self.assertEqual([record.text for record in self.decoded()], ["1234567890123450000.00"] * 2)
+
     def test_result_keeps_the_header_of_a_schema_only_with_the_bytes_that_it_describes(self) -> None:
         named = struct.pack(">bi", 0, self.first_id)
         self.client.publish(self.name, b"\2", key=b"\4", headers={"__key_schema_id": named, "__value_schema_id": named})
@@ -291,6 +300,23 @@ class SchemasTest(unittest.TestCase):
         self.client.publish(self.name, json={"id": 2, "ratio": 1 / 3})
 
         self.assertEqual([record.json["ratio"] for record in self.decoded()], [0.33333334, 1 / 3])
+
+    def test_publisher_of_floats_does_not_wait_for_an_unavailable_registry_in_each_request(self) -> None:
+        self.register_fields(ID, {"name": "ratio", "type": "float", "default": 0})
+        self.client.publish(self.name, json={"id": 0})
+        attempt, failed = self.client._connection.attempt, []
+
+        def without_registry(method: str, *arguments: Any) -> Any:
+            if method == "GetSchemaVersion":
+                failed.append(method)
+                raise flotilla.Error("REQUEST_TIMED_OUT", "no response", True)
+            return attempt(method, *arguments)
+
+        with mock.patch.object(self.client._connection, "attempt", without_registry):
+            for number in range(3):
+                self.client.publish(self.name, json={"id": number, "ratio": 1 / 3})
+
+        self.assertEqual(len(failed), 1)
 
     def test_transaction_uses_a_double_unless_its_version_lacks_a_field(self) -> None:
         ratio, other = ({"name": name, "type": "float", "default": 0} for name in ("ratio", "other"))

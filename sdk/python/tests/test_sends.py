@@ -343,6 +343,21 @@ class SendsTest(unittest.TestCase):
         self.assert_only_odd_jobs_ran_again()
         self.assertRaisesRegex(flotilla.Error, "3 records have failed", other.flush)
 
+    def test_failed_flush_of_another_client_does_not_excuse_a_send_on_another_thread(self) -> None:
+        other = self.enterContext(flotilla.connect(SERVERS, detached=True))
+
+        def send(job: flotilla.Job) -> None:
+            self.client.send(self.out, job.value, partition=self.partition_for(job))
+            # Its outcome is known once a later record of the same topic has one.
+            self.assertRaises(flotilla.Error, self.client.publish, self.out, "", partition=INVALID)
+            other.send(self.out, job.value, partition=INVALID)
+            self.assertRaises(flotilla.Error, other.flush)
+
+        self.work(lambda job: self.threads.submit(send, job).result())
+
+        self.assert_only_odd_jobs_ran_again()
+        self.assertRaisesRegex(flotilla.Error, "3 records have failed", self.client.flush)
+
     def test_detached_client_sends_for_no_job(self) -> None:
         other = self.enterContext(flotilla.connect(SERVERS, detached=True))
 
