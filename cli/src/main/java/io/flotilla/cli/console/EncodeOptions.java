@@ -49,6 +49,9 @@ final class EncodeOptions {
     private @Nullable Registered valueSchema;
     private @Nullable Registered keySchema;
 
+    /** The version that was last left for one with more doubles, which may lack a field of later lines. */
+    private @Nullable Registered narrower;
+
     private final Stopwatch sinceWidening = Stopwatch.createStarted();
 
     boolean encodesValues() {
@@ -91,7 +94,8 @@ final class EncodeOptions {
             }
             // The line may use a version that was registered after the start.
             try (var schemas = new RecordSchemas(cluster, properties)) {
-                valueSchema = schemas.version(record.topic() + "-value", RecordSchemas.LATEST);
+                Registered latest = schemas.version(record.topic() + "-value", RecordSchemas.LATEST);
+                valueSchema = narrower != null && latest.id() == valueSchema.id() ? narrower : latest;
             }
             value = encode(record.value(), valueSchema, valueMessage, line, "value");
         }
@@ -124,6 +128,7 @@ final class EncodeOptions {
                 Registered latest = schemas.version(record.topic() + "-value", RecordSchemas.LATEST);
                 if (doubles(latest.schema()) > doubles(own)) {
                     var unused = latest.encode(json, valueMessage);
+                    narrower = valueSchema;
                     valueSchema = latest;
                 }
             } catch (FlotillaException | SchemaException _) {

@@ -273,20 +273,43 @@ class HardValuesTest {
         String command = "scripts/flotilla console-producer --encode --sync --topic " + topic;
         try (var producer =
                 new ClientProcess(command + " --bootstrap-server " + CLUSTER.client(1), folder.resolve(topic))) {
-            sendUntilStoredAs(producer, "0.33333334");
+            sendUntilStoredAs(producer, 1.0 / 3, "0.33333334");
             registry.register(topic + "-value", "double");
 
-            sendUntilStoredAs(producer, "0.3333333333333333");
+            sendUntilStoredAs(producer, 1.0 / 3, "0.3333333333333333");
             producer.finish();
         }
     }
 
-    private void sendUntilStoredAs(ClientProcess producer, String stored) {
+    @Test
+    void aRunningConsoleProducerReturnsToItsFloatForAFieldThatTheVersionWithADoubleLacks() throws IOException {
+        CLUSTER.createTopic(topic, 1, 1);
+        String schema = JsonClient.json("{'type':'record','name':'Value','fields':[{'name':'v','type':'%s'}%s]}");
+        String note = JsonClient.json(",{'name':'note','type':'string','default':''}");
+        registry.register(topic + "-value", schema.formatted("float", note));
+        String command = "scripts/flotilla console-producer --encode --sync --topic " + topic;
+        String third = "{\"v\":0.3333333333333333}";
+        try (var producer =
+                new ClientProcess(command + " --bootstrap-server " + CLUSTER.client(1), folder.resolve(topic))) {
+            sendUntilStoredAs(producer, third, "{\"v\":0.33333334,\"note\":\"\"}");
+            registry.register(topic + "-value", schema.formatted("double", ""));
+            sendUntilStoredAs(producer, third, third);
+
+            producer.send("{\"v\":1,\"note\":\"n\"}");
+            producer.finish();
+        }
+
+        try (var client = new JsonClient(CLUSTER.client(1))) {
+            assertThat(client.read(topic, true).getLast().getValueJson()).contains("\"note\":\"n\"");
+        }
+    }
+
+    private void sendUntilStoredAs(ClientProcess producer, Object line, String stored) {
         try (var client = new JsonClient(CLUSTER.client(1))) {
             Awaitility.await("a third is stored as " + stored)
                     .atMost(ClientProcess.TIMEOUT)
                     .until(() -> {
-                        producer.send(1.0 / 3);
+                        producer.send(line);
                         return client.read(topic, true).stream()
                                 .anyMatch(record -> record.getValueJson().equals(stored));
                     });
