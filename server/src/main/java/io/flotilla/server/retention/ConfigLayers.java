@@ -6,6 +6,9 @@ import io.flotilla.client.ConfigEntry;
 import io.flotilla.client.ConfigEntry.Source;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -79,6 +82,26 @@ public record ConfigLayers(List<ConfigEntry> entries) {
                     .forEach(broker -> layers.put(broker.id(), of(admin, ConfigResource.broker(broker.id()))));
         } catch (FlotillaException unavailable) {
             return layers; // for the others, callers assume the defaults that a topic's description has
+        }
+        return layers;
+    }
+
+    /**
+     * By id, the values that take effect on each broker, as one layer. For a change of a topic that a broker counts,
+     * since it cannot ask the others for their configs.
+     */
+    public static SortedMap<Integer, ConfigLayers> ofBrokers(MetadataImage image) {
+        SortedMap<Integer, ConfigLayers> layers = new TreeMap<>();
+        for (BrokerRegistration broker : image.brokers().all()) {
+            List<ConfigEntry> entries = Stream.of(BrokerConfigKey.values())
+                    .filter(key -> has(key.key()))
+                    .map(key -> new ConfigEntry(
+                            key.key(),
+                            image.brokerConfigs().value(broker.brokerId(), key),
+                            Source.DYNAMIC_BROKER_CONFIG,
+                            false))
+                    .toList();
+            layers.put(broker.brokerId(), new ConfigLayers(entries));
         }
         return layers;
     }

@@ -26,6 +26,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -91,7 +92,7 @@ public final class CostOfChange {
 
     /** Prints the {@link #estimate}, or nothing if the change deletes no record. */
     public void print(PrintWriter err, Duration limit) throws InterruptedException {
-        Estimate estimate = estimate(limit);
+        Estimate estimate = estimate(limit, () -> ConfigLayers.ofBrokers(admin));
         if (!estimate.losses.isEmpty()) {
             err.println("warning: this change deletes records:");
             estimate.losses.forEach(line -> err.println("  " + line));
@@ -103,14 +104,15 @@ public final class CostOfChange {
     /**
      * Call it once, before the change.
      *
+     * @param brokers supplies their configs, by id; may block
      * @throws FlotillaException if the cluster would refuse the change
      */
-    public Estimate estimate(Duration limit) throws InterruptedException {
+    public Estimate estimate(Duration limit, Supplier<Map<Integer, ConfigLayers>> brokers) throws InterruptedException {
         admin.validateConfigs(validated).forEach(OperationResult::orThrow);
         if (!isPossible()) {
             return new Estimate(List.of(), List.of());
         }
-        Thread counting = new Thread(this::count, "cost-of-change");
+        Thread counting = new Thread(() -> count(brokers), "cost-of-change");
         counting.setDaemon(true);
         counting.start();
         counting.join(limit.toMillis());
@@ -122,9 +124,9 @@ public final class CostOfChange {
         return new Estimate(List.copyOf(losses), unknown);
     }
 
-    private void count() {
+    private void count(Supplier<Map<Integer, ConfigLayers>> ofBrokers) {
         try {
-            Map<Integer, ConfigLayers> brokers = ConfigLayers.ofBrokers(admin);
+            Map<Integer, ConfigLayers> brokers = ofBrokers.get();
             if (changes.stream()
                     .anyMatch(change -> ConfigLayers.has(change.key()) && !ConfigLayers.isOfTrash(change.key()))) {
                 countInLogs(brokers);

@@ -12,6 +12,7 @@ import io.flotilla.model.security.Resource;
 import io.flotilla.proto.v1.ConfigAlteration;
 import io.flotilla.proto.v1.TrashEntry;
 import io.flotilla.server.http.HttpException;
+import io.flotilla.server.retention.ConfigLayers;
 import io.flotilla.server.retention.CostOfChange;
 import io.flotilla.server.retention.DeletionPreview;
 import io.flotilla.server.retention.TrashContents;
@@ -41,7 +42,11 @@ final class RemovalRoutes {
                             : ConfigChange.delete(change.getKey()))
                     .toList();
             call.withAdmin(
-                    admin -> costOf.apply(admin, changes).estimate(CostOfChange.BRIEF),
+                    admin -> costOf.apply(admin, changes)
+                            .estimate(
+                                    CostOfChange.BRIEF,
+                                    () -> ConfigLayers.ofBrokers(
+                                            call.backend().image().get())),
                     cost -> call.respond(json -> {
                         writeStrings(json, "losses", cost.losses());
                         writeStrings(json, "gaps", cost.gaps());

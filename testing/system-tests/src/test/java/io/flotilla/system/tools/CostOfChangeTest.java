@@ -147,6 +147,34 @@ class CostOfChangeTest {
     }
 
     @Test
+    void everyBrokerCountsOverHttpWithTheDefaultsOfTheReplicasBroker() {
+        create("pinned", FOREVER, 30, 2);
+        int holder = cluster.leader("pinned", 0);
+        String inherit = "{\"changes\":[{\"key\":\"retention.ms\"}]}";
+        Map<Integer, String> losses = Map.of(
+                holder,
+                "up to 2 records are older than retention.ms=1296000000",
+                holder % 3 + 1,
+                "up to 2 records are older than retention.ms=1728000000");
+
+        for (var loss : losses.entrySet()) {
+            String broker = "--entity-name " + loss.getKey();
+            alterBrokers(broker + " --add-config log.retention.ms=1296000000");
+            try {
+                for (int node = 1; node <= 3; node++) {
+                    int asked = node;
+                    Await.until(
+                            "node " + node + " says: " + loss.getValue(),
+                            TIMEOUT,
+                            () -> http(asked, "/v1/topics/pinned/cost", inherit).contains(loss.getValue()));
+                }
+            } finally {
+                alterBrokers(broker + " --delete-config log.retention.ms");
+            }
+        }
+    }
+
+    @Test
     void deletionPreviewForeseesThatAFullDiskKeepsNothing(@TempDir Path dir) throws Exception {
         Map<String, String> server = new HashMap<>(SERVER);
         server.put("log.free.bytes.min", Long.toString(Files.getFileStore(dir).getUsableSpace() / 3 * 2));
@@ -354,12 +382,13 @@ class CostOfChangeTest {
         }
     }
 
-    private static String http(int node, String path, String body) throws Exception {
+    private static String http(int node, String path, String body) {
         var request = HttpRequest.newBuilder(
                         URI.create("http://" + cluster.layout().http(node) + path))
                 .POST(HttpRequest.BodyPublishers.ofString(body));
         try (var client = HttpClient.newHttpClient()) {
-            return client.send(request.build(), HttpResponse.BodyHandlers.ofString())
+            return client.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString())
+                    .join()
                     .body();
         }
     }
