@@ -1,5 +1,5 @@
 import { get, request, url } from "./api.js";
-import { Alert, badge, button, card, dialog, div, field, fill, h, href, link } from "./dom.js";
+import { Alert, announce, badge, button, card, dialog, div, field, fill, h, href, link } from "./dom.js";
 import { bytes, count } from "./format.js";
 import { Table } from "./table.js";
 import { deletedNamesakes, showTrash } from "./trash.js";
@@ -92,6 +92,7 @@ function create() {
     /** @type {{warnings?: string[]}} */
     const { warnings } = await request("POST", url(["topics"]), topic);
     const open = async () => (location.hash = href("topics", topic.name));
+    announce(`Created topic ${topic.name}.`);
     if (!warnings) await open();
     else dialog(`Created ${topic.name}`, warnings.map((warning) => div("notice warn", warning)), { label: "Open topic", submit: open });
   });
@@ -117,7 +118,6 @@ export function creationDialog(title, exampleConfig, send, /** @type {HTMLElemen
   const trashed = trashedNameNotice(name);
   dialog(title, [...fields, ...options, trashed.element], {
     label: "Create",
-    done: (created) => `${title.replace("Create", "Created")} ${created}.`,
     async submit() {
       const settings = {
         name: name.value.trim(),
@@ -127,7 +127,6 @@ export function creationDialog(title, exampleConfig, send, /** @type {HTMLElemen
       };
       if (!(await trashed.isAccepted(settings.name))) return false;
       await send(settings);
-      return settings.name;
     },
   });
 }

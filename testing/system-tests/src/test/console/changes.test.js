@@ -175,6 +175,19 @@ test("a queue is bound from the page of its source", async () => {
   assert.deepEqual(records.map(({ value }) => value), ["us-0"]);
 });
 
+test("a queue that exists, or is adopted, is not confirmed as created", async () => {
+  await cluster.api("queues", { name: "present" });
+  await cluster.api("topics", { name: "plain", partitions: 1 });
+  for (const [name, outcome] of [["present", "Queue present already exists."], ["plain", "Adopted queue plain."]]) {
+    await open("queues");
+    await click("Create queue");
+    await field("Name").fill(name);
+    await page.getByLabel("Adopt an existing topic").setChecked(name === "plain");
+    await click("Create");
+    assert.equal(await page.locator("#outcomes span").innerText(), outcome);
+  }
+});
+
 test("a reset is previewed against the current offsets, and is not applied once they have moved", async () => {
   const commit = (offset) => cluster.api("groups/billing/offsets", { topic: "invoices", offsets: { 0: offset } });
   const committed = async () => (await cluster.api("groups/billing")).offsets[0].offset;
