@@ -45,6 +45,7 @@ class Part {
     } catch (cause) {
       throw new Error(`The ${name} is not JSON: ${cause instanceof Error && cause.message}. A string needs quotes. To skip the schema, choose “Bytes of the text”.`, { cause });
     }
+    if (name === "value" && input.value.trim() === "null") throw new Error("The value null would be stored as a tombstone. If you mean that, choose “Null (tombstone)”.");
     if (!withId) return `"${name}_json":${input.value}`;
     // These are the versions that the broker would take.
     const version = await registry(["subjects", this.subject, "versions", name === "key" ? String(versions?.[0] ?? 1) : "latest"]);

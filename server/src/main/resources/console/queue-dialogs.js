@@ -1,10 +1,10 @@
 // The dialogs that change a queue or a share group.
 import { request, url } from "./api.js";
 import { costNotice } from "./configs.js";
+import { confirmDeletion } from "./deletion.js";
 import { announce, confirmLoss, dialog, div, field, fill, h, href, muted } from "./dom.js";
 import { plural } from "./format.js";
 import { creationDialog, keyValueLines } from "./topics.js";
-import { confirmDeletion } from "./trash.js";
 
 /** @import {Letter, Queue} from "./queue.js" */
 /** @typedef {(outcome: string) => void} Report */

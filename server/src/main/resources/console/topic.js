@@ -1,5 +1,6 @@
 import { get, request, url } from "./api.js";
 import { showConfigs } from "./configs.js";
+import { confirmDeletion } from "./deletion.js";
 import { button, card, h, href, link } from "./dom.js";
 import { known } from "./format.js";
 import { showPartitions } from "./partitions.js";
@@ -8,7 +9,7 @@ import { createQueue } from "./queue-dialogs.js";
 import { showRecords } from "./records.js";
 import { showSchemas } from "./schemas.js";
 import { Table } from "./table.js";
-import { confirmDeletion, leadToTrash } from "./trash.js";
+import { leadToTrash } from "./trash.js";
 import { missingAcls } from "./user.js";
 
 /** @import {Page} from "./page.js" */

@@ -1,7 +1,7 @@
-// Shows what the trash has or would keep, and the commands that restore it.
+// Shows what the trash has, and the commands that restore it.
 import { ApiError, get, isDenial } from "./api.js";
-import { Alert, card, confirmLoss, div, fill, h, muted } from "./dom.js";
-import { count, duration, time } from "./format.js";
+import { Alert, card, div, fill, h, muted } from "./dom.js";
+import { count, time } from "./format.js";
 import { isLoggedIn } from "./login.js";
 import { Table } from "./table.js";
 import { missingAcls } from "./user.js";
@@ -27,10 +27,11 @@ const failedWith = (error, reason) => error instanceof ApiError && error.reason 
 /** @param {Removal} removal */
 const isDeletion = ({ cause }) => cause === "topic-deletion";
 
-/** Each value follows an equals sign, because a name or an id can start with a dash. @param {Removal} removal @param {string} server @param {Set<string>} taken */
+/** Each value follows an equals sign, because a name can start with a dash. @param {Removal} removal @param {string} server @param {Set<string>} taken */
 function restoreCommand({ topic, topic_id: id, cause }, server, taken) {
   let name = topic;
-  for (let n = 1; taken.has(name); n++) name = `${topic.slice(0, STEM_LENGTH_MAX)}-restored${n > 1 ? `-${n}` : ""}`;
+  // Only a deletion's records get the old name, so that no command blocks another.
+  for (let n = 1; taken.has(name) || (name === topic && cause !== "topic-deletion"); n++) name = `${topic.slice(0, STEM_LENGTH_MAX)}-restored${n > 1 ? `-${n}` : ""}`;
   const words = [`--bootstrap-server=${server}`, `--restore=${topic}`, `--topic-id=${id}`, `--cause=${cause}`];
   if (name !== topic) words.push(`--as=${name}`);
   if (isSecure()) words.push("--command-config=client.properties");
@@ -151,29 +152,4 @@ export async function deletedNamesakes(name) {
   // If the trash cannot be listed, the creation goes on: it loses nothing, and it reports an invalid name itself.
   const { rows } = await list(isDeletion, { topic: name }).catch(() => ({ rows: /** @type {Row[]} */ ([]) }));
   return rows.filter((row) => row.offsets && !row.nameTaken).map((row) => div("", muted(`Kept until ${time(row.expires_ms)}`), command(row)));
-}
-
-/** @param {string} topic @returns {Promise<[tone: string, text: string]>} */
-async function outlook(topic) {
-  /** @type {{trash_retention_ms: number, room: string, tiered: boolean}} */
-  const { trash_retention_ms: ms, room, tiered } = await get(["topics", topic, "deletion"]);
-  if (!ms) return ["bad", `The trash is off for ${topic}, so its records cannot be restored from there.`];
-  if (room === "LACKING") return ["bad", `The disks are too full for the trash to keep all records of ${topic}.`];
-  const kept = `The trash will keep ${tiered ? "only the local" : "the"} records of ${topic} for ${duration(ms)}`;
-  return [tiered || room === "UNKNOWN" ? "warn" : "muted", room === "UNKNOWN" ? `${kept}, if the disks have room.` : `${kept}.`];
-}
-
-/**
- * Opens a form that deletes a topic or a queue once its name is typed, and that says whether the trash will keep it.
- * @param {"topic" | "queue"} kind @param {string} name @param {string} loss what is deleted with it @param {() => Promise<unknown>} remove
- */
-export function confirmDeletion(kind, name, loss, remove) {
-  const outlooks = (kind === "topic" ? [name] : [name, `${name}.dlq`]).map((topic) => {
-    const notice = h("span", { className: "notice outlook muted" }, `Checking whether the trash will keep ${topic}…`);
-    outlook(topic)
-      .catch((error) => ["warn", `Whether the trash will keep ${topic} is unknown. ${error.message}`])
-      .then(([tone, text]) => (fill(notice, text).className = `notice outlook ${tone}`));
-    return notice;
-  });
-  confirmLoss("Delete", kind, name, ["This deletes ", h("b", {}, name), ` and ${loss}.`, ...outlooks], remove, `Deleted ${kind} ${name}.`);
 }

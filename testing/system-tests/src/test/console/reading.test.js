@@ -194,6 +194,10 @@ test("JSON is published with the topic's schemas, unless the user chooses bytes"
   await field("Value format").selectOption("Bytes of the text");
   await click("Publish");
   await see("at offset 1");
+  await field("Value format").selectOption({ index: 0 });
+  await field("Value").fill(" null");
+  await click("Publish");
+  await see("null would be stored as a tombstone");
   await field("Value format").selectOption("Null (tombstone)");
   await click("Publish");
   await see("at offset 2");

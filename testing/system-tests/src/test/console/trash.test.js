@@ -73,6 +73,37 @@ test("a deleted topic is listed with its deadline, its page leads to the trash, 
   await page.getByRole("button", { name: "Publish record" }).waitFor();
 });
 
+test("a deletion is refused if the trash's promise or the topic has changed since the dialog opened", async () => {
+  await create("drafts", numbered("old", 2));
+  await open("topics/drafts");
+  await click("Delete topic");
+  await see("The trash will keep the records of drafts");
+  await cluster.api("topics/drafts/configs", { changes: [{ key: "trash.retention.ms", value: "0" }] });
+  await field("Type the topic's name to confirm").fill("drafts");
+  await click("Delete");
+  await see("The effects of this deletion have changed");
+  await see("The trash is off for drafts");
+  assert.deepEqual(await valuesOf("drafts"), numbered("old", 2));
+
+  await cluster.api("topics/drafts", undefined, "DELETE");
+  await create("drafts", numbered("new", 3), { "trash.retention.ms": "0" });
+  await click("Delete");
+  await see("was deleted and created again");
+  assert.deepEqual(await valuesOf("drafts"), numbered("new", 3));
+  await click("Close");
+});
+
+test("the dialog that deletes a topic names the queues that need it", async () => {
+  await create("events", numbered("event", 2));
+  await cluster.api("queues", { name: "audit", source: "events" });
+  for (const [topic, warning] of [["events", "Queue audit takes its jobs from events"], ["audit.dlq", "audit.dlq holds the dead letters of queue audit"]]) {
+    await open(`topics/${topic}`);
+    await click("Delete topic");
+    await see(warning);
+    await click("Close");
+  }
+});
+
 test("a name in the trash is reused only after a warning, and each topic of that name has its own command", async () => {
   const name = "-hot.v1"; // the command must not take it for an option
   await create(name, numbered("first", 3));
