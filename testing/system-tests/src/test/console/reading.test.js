@@ -108,7 +108,7 @@ test("a search that meets many matches after none returns them in order of time,
     await click("Read");
     const found = [];
     for (;;) {
-      const summary = await page.getByText(/^[\d,]+ found; .*\.$/).textContent();
+      const summary = await page.getByRole("status").filter({ hasText: /^[\d,]+ found; .*\.$/ }).textContent();
       const next = page.getByRole("button", { name: "Next" });
       found.push(...(await column("Key")));
       while ((await next.isVisible()) && (await next.isEnabled())) {
