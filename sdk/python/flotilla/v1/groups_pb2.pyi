@@ -358,14 +358,16 @@ class OwnedPartitions(_message.Message):
     def __init__(self, partitions: _Optional[_Iterable[_Union[GroupPartitions, _Mapping]]] = ...) -> None: ...
 
 class PartitionLag(_message.Message):
-    __slots__ = ["age_ms", "log_end_offset", "records"]
+    __slots__ = ["age_ms", "deleted_records", "log_end_offset", "records"]
     AGE_MS_FIELD_NUMBER: _ClassVar[int]
+    DELETED_RECORDS_FIELD_NUMBER: _ClassVar[int]
     LOG_END_OFFSET_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     age_ms: int
+    deleted_records: int
     log_end_offset: int
     records: int
-    def __init__(self, log_end_offset: _Optional[int] = ..., records: _Optional[int] = ..., age_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, log_end_offset: _Optional[int] = ..., records: _Optional[int] = ..., age_ms: _Optional[int] = ..., deleted_records: _Optional[int] = ...) -> None: ...
 
 class ResetOffsetsRequest(_message.Message):
     __slots__ = ["group", "offsets"]

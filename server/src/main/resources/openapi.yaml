@@ -604,6 +604,7 @@ paths:
     post:
       operationId: estimateQueueChange
       summary: Validate a change of a queue's configs, and count the records that it would delete
+      description: A topic that is not a queue is counted as if it were adopted.
       requestBody:
         description: At most 512 KiB.
         required: true
@@ -1868,6 +1869,7 @@ components:
         log_end_offset: {type: integer, format: int64}
         records: {type: integer, format: int64}
         age_ms: {type: integer, format: int64, description: The age of the oldest unconsumed record.}
+        deleted_records: {type: integer, format: int64, description: How many of `records` were deleted before the group read them.}
     Cluster:
       type: object
       required: [cluster_id, revision, controller_id, brokers]
@@ -2013,7 +2015,7 @@ components:
         group: {type: string}
         type: {type: string, enum: [CONSUMER, SHARE]}
         members: {type: integer}
-        lag: {type: integer, format: int64, description: On this topic. Absent if a leader did not respond.}
+        lag: {type: integer, format: int64, description: "On this topic, without deleted records. Absent if a leader did not respond."}
     ShareGroupList:
       type: object
       properties:

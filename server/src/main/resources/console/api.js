@@ -8,7 +8,7 @@ import { logIn, loginHeaders } from "./login.js";
 /** @typedef {{name: string, partition_count: number, queue: boolean, compacted: boolean, internal: boolean, replication_factor: number, offline_partitions: number, under_replicated_partitions: number}} ListedTopic */
 /** @typedef {{index: number, leader: number, leader_epoch: number, replicas: number[], isr: number[], adding: number[]}} Partition */
 /** @typedef {{name: string, partitions: Partition[], durability: string, min_insync_replicas: number}} Topic */
-/** @typedef {{topic: string, partition: number, offset: number, lag?: {log_end_offset: number, records: number, age_ms: number}}} Commit */
+/** @typedef {{topic: string, partition: number, offset: number, lag?: {log_end_offset: number, records: number, deleted_records?: number, age_ms: number}}} Commit */
 /** @typedef {{member_id: string, client_id: string, host: string, assigned: {topic: string, partitions: number[]}[]}} Member */
 /** @typedef {{group: string, state: string, coordinator_id: number, members: Member[], offsets: Commit[], uncommitted: Omit<Commit, "offset">[]}} Group */
 /** @typedef {{topic: string, offsets: Record<string, number>}} Offsets */

@@ -32,7 +32,7 @@ export function showConfigs(page, topic) {
 function edit(page, topic, config) {
   const value = h("input", { value: config.value, autocomplete: "off" });
   const reset = h("input", { type: "checkbox", onchange: () => (value.disabled = reset.checked) });
-  const cost = costNotice("topics", topic);
+  const cost = costNotice("topics");
   const content = [
     field(config.key, value),
     isOverride(config) && h("label", { className: "check" }, reset, "Use the cluster's default"),
@@ -43,7 +43,7 @@ function edit(page, topic, config) {
     done: `Saved ${config.key} of ${topic}.`,
     async submit() {
       const change = { key: config.key, value: reset.checked ? undefined : value.value.trim() };
-      if (!(await cost.isAccepted([change]))) return false;
+      if (!(await cost.isAccepted(topic, [change]))) return false;
       await request("POST", url(["topics", topic, "configs"]), { changes: [change] });
       page.refresh();
     },
@@ -52,9 +52,9 @@ function edit(page, topic, config) {
 
 /**
  * A part of a form, which stays empty until a submitted change deletes records. Any edit of the form empties it again.
- * @param {"topics" | "queues"} section @param {string} name
+ * @param {"topics" | "queues"} section
  */
-export function costNotice(section, name) {
+export function costNotice(section) {
   const element = div("stack");
   const accept = h("input", { type: "checkbox" });
   let shownFor = "";
@@ -62,13 +62,13 @@ export function costNotice(section, name) {
   const discard = ({ target }) => target !== accept && (fill(element), (accept.checked = false));
   return {
     element,
-    /** Whether the changes delete nothing, or the user has confirmed their cost. Throws if they are invalid. @param {{key: string, value?: string}[]} changes */
-    async isAccepted(changes) {
-      if (!changes.length || (accept.checked && shownFor === JSON.stringify(changes))) return true;
+    /** Whether the changes delete nothing, or the user has confirmed their cost. Throws if they are invalid. @param {string} name @param {{key: string, value?: string}[]} changes */
+    async isAccepted(name, changes) {
+      if (!changes.length || (accept.checked && shownFor === JSON.stringify([name, changes]))) return true;
       /** @type {{losses: string[], gaps: string[]}} */
       const { losses, gaps } = await request("POST", url([section, name, "cost"]), { changes });
       if (!losses.length && !gaps.length) return true;
-      shownFor = JSON.stringify(changes);
+      shownFor = JSON.stringify([name, changes]);
       accept.checked = false;
       const title = h("b", {}, losses.length ? "This change deletes records." : "This change may delete records.");
       fill(element, div("notice warn", title, ...[...losses, ...gaps].map((line) => div("", line))), h("label", { className: "check" }, accept, "Delete these records"));

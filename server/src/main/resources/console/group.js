@@ -1,8 +1,8 @@
 import { get, request, url } from "./api.js";
 import { Chart } from "./chart.js";
 import { button, card, confirmByName, div, fill, link, muted, stat } from "./dom.js";
-import { compact, duration, known } from "./format.js";
-import { stateBadge, totalLag } from "./groups.js";
+import { compact, duration, known, plural } from "./format.js";
+import { readable, stateBadge, totalLag } from "./groups.js";
 import { resetOffsets } from "./reset.js";
 import { Table } from "./table.js";
 import { missingAcls } from "./user.js";
@@ -16,6 +16,7 @@ export function showGroup(page, name) {
   /** @type {Group | undefined} */
   let latest;
   const stats = div("stats");
+  const loss = div("stack");
   const chart = new Chart(["Records"], compact);
   /** @type {Table<Member>} */
   const members = new Table(
@@ -34,14 +35,14 @@ export function showGroup(page, name) {
       ["Partition", (commit) => commit.partition, "number"],
       ["Committed offset", (commit) => commit.offset ?? muted("none"), "number"],
       ["End offset", ({ lag }) => lag?.log_end_offset, "number"],
-      ["Lag, records", ({ lag }) => known(lag?.records), "number"],
-      ["Oldest unread", ({ lag }) => (lag?.records ? duration(lag.age_ms) : ""), "number"],
+      ["Lag, records", (commit) => known(readable(commit)), "number"],
+      ["Oldest unread", ({ lag }) => (lag && readable({ lag }) ? duration(lag.age_ms) : ""), "number"],
     ],
     "The group has committed no offsets.",
   );
   offsets.caveat = () => missingAcls("TOPIC");
   page.start(name, button("Reset offsets", () => latest && resetOffsets(latest)), button("Delete group", () => remove(name), "danger"));
-  page.add(stats, div("columns", card("Lag", chart.element), card("Members", members.element)), card("Offsets", offsets.element));
+  page.add(loss, stats, div("columns", card("Lag", chart.element), card("Members", members.element)), card("Offsets", offsets.element));
   page.poll(async () => {
     /** @type {Group} */
     const group = await get(["groups", name]);
@@ -54,6 +55,9 @@ export function showGroup(page, name) {
       stat("Lag, records", known(lag)),
       stat("Coordinator", `broker ${group.coordinator_id}`),
     );
+    const deleted = group.offsets.reduce((sum, commit) => sum + (commit.lag?.deleted_records ?? 0), 0);
+    const lost = `${plural(deleted, "record")} ${deleted === 1 ? "was deleted before the group read it" : "were deleted before the group read them"}.`;
+    fill(loss, deleted > 0 && div("notice warn", `${lost} This page does not count deleted records as lag, but command-line tools and metrics do.`));
     if (lag !== undefined) chart.add([lag]);
     members.show(group.members);
     offsets.show([...group.offsets, ...group.uncommitted].sort((a, b) => a.topic.localeCompare(b.topic) || a.partition - b.partition));

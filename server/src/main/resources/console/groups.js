@@ -3,13 +3,16 @@ import { badge } from "./dom.js";
 import { known, total, words } from "./format.js";
 import { showGroupList } from "./group-list.js";
 
-/** @import {Group} from "./api.js" */
+/** @import {Commit, Group} from "./api.js" */
 
 /** @param {string} state */
 export const stateBadge = (state) => badge(state === "STABLE" ? "good" : state === "EMPTY" ? "muted" : "warn", words(state));
 
+/** The part of a lag that the group can still read. @param {Pick<Commit, "lag">} commit */
+export const readable = ({ lag }) => lag && lag.records - (lag.deleted_records ?? 0);
+
 /** @param {Group} group */
-export const totalLag = ({ offsets, uncommitted }) => total([...offsets, ...uncommitted].map(({ lag }) => lag?.records));
+export const totalLag = ({ offsets, uncommitted }) => total([...offsets, ...uncommitted].map(readable));
 
 /** @param {import("./page.js").Page} page */
 export function showGroups(page) {

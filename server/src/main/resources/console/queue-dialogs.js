@@ -1,5 +1,5 @@
 // The dialogs that change a queue or a share group.
-import { request, url } from "./api.js";
+import { ApiError, request, url } from "./api.js";
 import { costNotice } from "./configs.js";
 import { confirmDeletion } from "./deletion.js";
 import { announce, confirmLoss, dialog, div, field, fill, h, href, muted } from "./dom.js";
@@ -37,16 +37,23 @@ export function createQueue(topic = "") {
   const source = h("input", { placeholder: "none", value: topic });
   const filter = filterInput();
   const fromBeginning = h("input", { type: "checkbox" });
+  const cost = costNotice("queues");
   const options = [
     h("label", { className: "check", hidden: topic !== "" }, adopt, "Adopt an existing topic, and turn its records into jobs"),
     field("Source topic", source),
     field("Filter", filter),
     h("label", { className: "check" }, fromBeginning, "Start from the beginning of the source"),
     muted("The source's new records that match the filter become jobs. Partitions then applies only to redriven jobs, and defaults to 1."),
+    cost.element,
   ];
   creationDialog("Create queue", "share.delivery.count.limit=10", async (queue) => {
     const binding = { source: source.value.trim(), filter: filter.value.trim(), from_beginning: fromBeginning.checked };
-    await create({ ...queue, ...binding, adopt: adopt.checked });
+    const limits = Object.entries(adopt.checked ? queue.configs : {}).filter(([key]) => /^(retention|cleanup|trash)\./.test(key));
+    const accepted = await cost.isAccepted(queue.name, limits.map(([key, value]) => ({ key, value }))).catch((error) => {
+      if (error instanceof ApiError && error.reason === "UNKNOWN_TOPIC_OR_PARTITION") return true;
+      throw error;
+    });
+    return accepted && create({ ...queue, ...binding, adopt: adopt.checked });
   }, options);
 }
 
@@ -82,7 +89,7 @@ export function editQueue(queue, report) {
   const lines = editable.sort().map(([key, value]) => `${key}=${value}\n`).join("");
   const partitions = h("input", { type: "number", required: true, min: String(queue.partitions), value: String(queue.partitions) });
   const configs = h("textarea", { rows: 12, value: lines, spellcheck: false });
-  const cost = costNotice("queues", queue.name);
+  const cost = costNotice("queues");
   const content = [
     ...(queue.source || queue.filter ? [field("Filter", filter), muted(FILTER_CHANGE)] : [muted("Only a queue that was created with a source topic can have a filter.")]),
     field("Partitions", partitions),
@@ -100,7 +107,7 @@ export function editQueue(queue, report) {
       if (filter.value !== filterBefore) changes.push({ key: FILTER, value: filter.value.trim() || undefined });
       const grows = partitions.valueAsNumber !== queue.partitions;
       if (!changes.length && !grows) return;
-      if (!(await cost.isAccepted(changes))) return false;
+      if (!(await cost.isAccepted(queue.name, changes))) return false;
       await request("POST", url(["queues", queue.name, "alter"]), { changes, partitions: grows ? partitions.valueAsNumber : 0 });
       report(`Saved the changes to ${queue.name}.`);
     },

@@ -18,13 +18,13 @@ export function resetOffsets(group) {
   const offset = h("input", { type: "number", min: "0" });
   const timeField = field("Local time", time);
   const offsetField = field("Offset; a partition that lacks it gets its nearest one", offset);
-  /** @type {Table<{partition: number, from?: number, to: number}>} */
+  /** @type {Table<{partition: number, from?: number, to: number, start: number}>} */
   const table = new Table(
     [
       ["Partition", (row) => row.partition, "number"],
       ["Committed", (row) => row.from ?? "none", "number"],
       ["New offset", (row) => row.to, "number"],
-      ["Effect", ({ from, to }) => effect(from, to)],
+      ["Effect", ({ from, to, start }) => effect(from, to, start)],
     ],
     "Nothing changes until you have seen the preview.",
     8,
@@ -54,8 +54,9 @@ export function resetOffsets(group) {
   previewDialog(`Reset the offsets of ${group.group}`, fields, {
     async preview() {
       const found = await newOffsets();
-      const current = await committed(found.topic);
-      return { found, rows: Object.entries(found.offsets).map(([index, to]) => ({ partition: Number(index), from: current.get(Number(index)), to })) };
+      const [current, starts] = await Promise.all([committed(found.topic), find({})]);
+      const rows = Object.entries(found.offsets).map(([index, to]) => ({ partition: Number(index), from: current.get(Number(index)), to, start: starts.offsets[index] ?? 0 }));
+      return { found, rows };
     },
     show(plan) {
       timeField.hidden = !(time.required = target.value === "time");
@@ -75,9 +76,10 @@ export function resetOffsets(group) {
   });
 }
 
-/** @param {number | undefined} from @param {number} to */
-function effect(from, to) {
+/** @param {number | undefined} from @param {number} to @param {number} start the partition's first offset */
+function effect(from, to, start) {
   if (from === undefined) return "starts here";
   if (from === to) return "unchanged";
+  if (from < start) return `skips ${to > start ? count(to - start) : "none"}; ${count(start - from)} deleted unread`;
   return to < from ? `rereads ${count(from - to)}` : `skips ${count(to - from)}`;
 }

@@ -102,7 +102,7 @@ function create() {
  * Asks for the settings of a new topic or queue.
  * @param {string} title
  * @param {string} exampleConfig
- * @param {(settings: {name: string, partitions: number, replication_factor: number, configs: object}) => Promise<void>} send
+ * @param {(settings: {name: string, partitions: number, replication_factor: number, configs: Record<string, string>}) => Promise<false | void>} send false keeps the form open
  */
 export function creationDialog(title, exampleConfig, send, /** @type {HTMLElement[]} */ options = []) {
   const name = h("input", { required: true });
@@ -126,7 +126,7 @@ export function creationDialog(title, exampleConfig, send, /** @type {HTMLElemen
         configs: Object.fromEntries(keyValueLines(configs.value)),
       };
       if (!(await trashed.isAccepted(settings.name))) return false;
-      await send(settings);
+      return send(settings);
     },
   });
 }

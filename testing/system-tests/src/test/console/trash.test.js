@@ -233,3 +233,47 @@ test("turning a topic's trash off counts the records that leave it", async () =>
   await save("trimmed", "trash.retention.ms", "0");
   await see("up to 6 records in the trash (delete-records)");
 });
+
+test("adopting a topic with a lower retention names the groups that lose records", async () => {
+  await cluster.api("topics", { name: "shared", partitions: 1 });
+  await cluster.api("topics/shared/records", { records: numbered("event", 40).map((value) => ({ value, timestamp_ms: Date.now() - 5 * HOUR_MS })) });
+  await cluster.api("groups/behind/offsets", { topic: "shared", offsets: { 0: 5 } });
+  for (const name of ["absent", "shared"]) {
+    await open("queues");
+    await click("Create queue");
+    await field("Name").fill(name);
+    await field("Configs, one KEY=VALUE per line").fill("retention.ms=60000");
+    await page.getByLabel("Adopt an existing topic").check();
+    await click("Create");
+    if (name === "absent") await see("Created queue absent.");
+  }
+  await see("group behind has not read 35 jobs that will be deleted as soon as they are finished");
+  assert.equal(await configOf("shared", "retention.ms"), "604800000");
+  await page.getByLabel("Delete these records").check();
+  await click("Create");
+  await click("Open queue");
+  assert.equal(await configOf("shared", "retention.ms"), "60000");
+});
+
+test("records that were deleted unread are neither lag nor skipped by a reset", async () => {
+  await cluster.api("topics", { name: "outrun", partitions: 2 });
+  await cluster.api("topics/outrun/records", { records: [0, 1].flatMap((partition) => numbered("line", 40).map((value) => ({ value, partition }))) });
+  await cluster.api("groups/slow/offsets", { topic: "outrun", offsets: { 0: 5, 1: 5 } });
+  const file = join(cluster.dir, "delete.json");
+  writeFileSync(file, JSON.stringify({ version: 1, partitions: [40, 12].map((offset, partition) => ({ topic: "outrun", partition, offset })) }));
+  await cluster.flotilla("delete-records", `--offset-json-file=${file}`);
+  const column = (label) => page.locator(`td[data-label="${label}"]`).allInnerTexts();
+  await open("groups/slow");
+  await row("outrun").waitFor();
+  assert.deepEqual(await column("Lag, records"), ["0", "28"]);
+  assert.deepEqual((await column("Oldest unread")).map(Boolean), [false, true]);
+  await see(/^Lag, records28$/);
+  await see("42 records were deleted before the group read them.");
+  await shoot("group-deleted-unread");
+  await click("Reset offsets");
+  await click("Preview");
+  await see("skips none; 35 deleted unread");
+  await field("Reset to").selectOption("Latest offset");
+  await click("Preview");
+  await see("skips 28; 7 deleted unread");
+});

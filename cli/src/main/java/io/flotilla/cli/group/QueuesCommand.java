@@ -17,6 +17,7 @@ import io.flotilla.client.TopicPartition;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.server.input.ErrorMessages;
+import io.flotilla.server.retention.ConfigLayers;
 import io.flotilla.server.retention.CostOfChange;
 import java.util.ArrayList;
 import java.util.List;
@@ -218,6 +219,7 @@ public final class QueuesCommand implements Callable<Integer> {
         } else if (action.describe) {
             return describe(queues);
         } else if (action.create) {
+            printCostOfAdoption(admin);
             CreateQueueResult made = source.isEmpty()
                     ? queues.createQueue(queue, partitions, replicationFactor, configs, adopt)
                     : queues.createQueue(
@@ -261,6 +263,16 @@ public final class QueuesCommand implements Callable<Integer> {
             throw new CommandFailure("there is no queue '" + queue + "'; see --list, or add --if-exists");
         }
         return result("result", deleted ? "deleted" : "absent");
+    }
+
+    private void printCostOfAdoption(Admin admin) throws InterruptedException {
+        List<ConfigChange> changes = configs.entrySet().stream()
+                .filter(config -> ConfigLayers.has(config.getKey()))
+                .map(config -> ConfigChange.set(config.getKey(), config.getValue()))
+                .toList();
+        if (adopt && !changes.isEmpty() && admin.describeTopics().containsKey(queue)) {
+            CostOfChange.ofQueue(admin, queue, changes).print(spec.commandLine().getErr(), CostOfChange.BRIEF);
+        }
     }
 
     private RowsReport cancelJob(QueueAdmin queues) throws CommandFailure {

@@ -41,6 +41,7 @@ public final class CostOfChange {
 
     private final Admin admin;
     private final ConfigResource resource;
+    private final boolean ofQueue;
     private final List<ConfigChange> changes;
     private final Map<ConfigResource, List<ConfigChange>> validated;
     private final Queue<String> losses = new ConcurrentLinkedQueue<>();
@@ -54,17 +55,22 @@ public final class CostOfChange {
 
     /** @param admin is in use until the caller closes it */
     public CostOfChange(Admin admin, ConfigResource resource, List<ConfigChange> changes) {
-        this(admin, resource, Map.of(resource, changes));
+        this(admin, resource, /* ofQueue= */ false, Map.of(resource, changes));
     }
 
-    private CostOfChange(Admin admin, ConfigResource resource, Map<ConfigResource, List<ConfigChange>> validated) {
+    private CostOfChange(
+            Admin admin, ConfigResource resource, boolean ofQueue, Map<ConfigResource, List<ConfigChange>> validated) {
+        this.ofQueue = ofQueue;
         this.admin = admin;
         this.resource = resource;
         this.changes = validated.getOrDefault(resource, List.of());
         this.validated = validated;
     }
 
-    /** For the changes of an AlterQueue request, in which a deleted key returns to the queue's default. */
+    /**
+     * For the changes of an AlterQueue request, in which a deleted key returns to the queue's default. A topic that is
+     * not a queue counts as adopted.
+     */
     public static CostOfChange ofQueue(Admin admin, String queue, List<ConfigChange> changes) {
         ConfigResource topic = ConfigResource.topic(queue);
         Map<ConfigResource, List<ConfigChange>> byResource = new HashMap<>();
@@ -81,7 +87,7 @@ public final class CostOfChange {
                             first -> new ArrayList<>())
                     .add(value == null ? change : ConfigChange.set(key, value));
         }
-        return new CostOfChange(admin, topic, byResource);
+        return new CostOfChange(admin, topic, /* ofQueue= */ true, byResource);
     }
 
     /** Whether the change touches a config that can delete records. */
@@ -242,7 +248,8 @@ public final class CostOfChange {
         ConfigLayers layers = ConfigLayers.of(admin, ConfigResource.topic(topic.name()));
         return broker -> {
             ConfigLayers before = layers.onBroker(broker, brokers);
-            return after(before, broker).rules().beyond(before.rules());
+            RetentionRules rules = after(before, broker).rules();
+            return (ofQueue ? rules.retainingFor(topic.name()) : rules).beyond(before.rules());
         };
     }
 

@@ -8,10 +8,13 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.InternalTopic;
+import io.flotilla.model.image.Queues;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
@@ -79,6 +82,11 @@ public final class ExpiryPreview {
         /** The records below these offsets are at stake. */
         private final Map<TopicPartition, Long> cuts = new TreeMap<>();
 
+        /** The same, once the retaining groups have finished their records. */
+        private final Map<TopicPartition, Long> finalCuts = new TreeMap<>();
+
+        private final Set<String> retaining = new HashSet<>();
+
         Loss(TopicDescription topic, Consumer<String> lines) {
             this.topic = topic;
             this.lines = lines;
@@ -91,6 +99,7 @@ public final class ExpiryPreview {
                             .exception();
                 }
             }
+            retaining.addAll(rules.retainingGroups());
             starts.putAll(offsets(partitions, OffsetSpec.earliest()));
             Map<TopicPartition, Long> ends = offsets(partitions, OffsetSpec.latest());
             String what = rules.retainingGroups().isEmpty() ? " records" : " finished jobs";
@@ -146,11 +155,21 @@ public final class ExpiryPreview {
         private long cut(Map<TopicPartition, Long> firstKept, RetentionRules rules) {
             long records = 0;
             for (var kept : firstKept.entrySet()) {
-                long offset = Math.min(kept.getValue(), groups.firstUnfinished(rules.retainingGroups(), kept.getKey()));
+                long offset = Math.min(kept.getValue(), firstRetained(rules, kept.getKey()));
                 records += Math.max(0, offset - start(kept.getKey()));
                 cuts.merge(kept.getKey(), offset, Math::max);
+                finalCuts.merge(kept.getKey(), kept.getValue(), Math::max);
             }
             return records;
+        }
+
+        private long firstRetained(RetentionRules rules, TopicPartition partition) {
+            List<String> queue = List.of(topic.name());
+            boolean becomesQueue = rules.retainingGroups().containsAll(queue)
+                    && !Queues.retainingGroups(topic.configs()).containsAll(queue);
+            return becomesQueue && groups.firstUnfinished(queue, partition) == Long.MAX_VALUE
+                    ? start(partition)
+                    : groups.firstUnfinished(rules.retainingGroups(), partition);
         }
 
         private void report(String before, long records, String after) {
@@ -181,20 +200,27 @@ public final class ExpiryPreview {
         }
 
         void describeUnread() {
-            cuts.entrySet().removeIf(cut -> cut.getValue() <= start(cut.getKey()));
-            if (cuts.isEmpty()) {
+            if (unread(finalCuts, Map.of()) == 0) {
                 return;
             }
             groups.readersOf(topic.name()).forEach((group, positions) -> {
-                long unread = 0;
-                for (var cut : cuts.entrySet()) {
-                    long next = Math.max(start(cut.getKey()), positions.getOrDefault(cut.getKey(), 0L));
-                    unread += Math.max(0, cut.getValue() - next);
-                }
-                if (unread > 0) {
-                    lines.accept("group " + group + " has not read " + unread + " of them");
+                String subject = "group " + group + " has not read ";
+                long atOnce = unread(cuts, positions);
+                report(subject, atOnce, " of them");
+                if (!retaining.contains(group)) {
+                    long later = unread(finalCuts, positions) - atOnce;
+                    report(subject, later, " jobs that will be deleted as soon as they are finished");
                 }
             });
+        }
+
+        private long unread(Map<TopicPartition, Long> below, Map<TopicPartition, Long> positions) {
+            long records = 0;
+            for (var cut : below.entrySet()) {
+                long next = Math.max(start(cut.getKey()), positions.getOrDefault(cut.getKey(), 0L));
+                records += Math.max(0, cut.getValue() - next);
+            }
+            return records;
         }
     }
 

@@ -4,6 +4,7 @@ import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicConfigKey;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * The configs of a topic that delete records.
@@ -32,6 +33,17 @@ public record RetentionRules(boolean compacts, long ms, long bytes, List<String>
 
     public boolean keepsAll() {
         return !compacts && ms < 0 && bytes < 0;
+    }
+
+    /** Also keeps what this group has not finished. */
+    RetentionRules retainingFor(String group) {
+        return new RetentionRules(
+                compacts,
+                ms,
+                bytes,
+                Stream.concat(retainingGroups.stream(), Stream.of(group))
+                        .distinct()
+                        .toList());
     }
 
     /** Only those of these rules that delete records which the earlier ones keep. */

@@ -10,6 +10,7 @@ import io.flotilla.proto.v1.ListShareGroupsResponse;
 import io.flotilla.proto.v1.ListedGroup;
 import io.flotilla.proto.v1.ListedShareGroup;
 import io.flotilla.proto.v1.MemberDescription;
+import io.flotilla.proto.v1.PartitionLag;
 import io.flotilla.server.http.HttpException;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -129,10 +130,10 @@ final class TopicConsumersRoute {
     private List<Long> lags(GroupDescription group) {
         Stream<Long> committed = group.getOffsetsList().stream()
                 .filter(offset -> offset.getTopic().getName().equals(call.resource()))
-                .map(offset -> offset.hasLag() ? offset.getLag().getRecords() : -1);
+                .map(offset -> offset.hasLag() ? readable(offset.getLag()) : -1);
         Stream<Long> uncommitted = group.getUncommittedList().stream()
                 .filter(partition -> partition.getTopic().getName().equals(call.resource()))
-                .map(partition -> partition.hasLag() ? partition.getLag().getRecords() : -1);
+                .map(partition -> partition.hasLag() ? readable(partition.getLag()) : -1);
         return Stream.concat(committed, uncommitted).toList();
     }
 
@@ -156,6 +157,10 @@ final class TopicConsumersRoute {
                             .map(partition -> partition.hasDepth() ? partition.getDepth() : -1)
                             .toList());
         });
+    }
+
+    private static long readable(PartitionLag lag) {
+        return lag.getRecords() - lag.getDeletedRecords();
     }
 
     /** @param lags of each partition; -1 if unknown */

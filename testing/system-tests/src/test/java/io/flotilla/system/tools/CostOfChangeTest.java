@@ -204,6 +204,57 @@ class CostOfChangeTest {
     }
 
     @Test
+    void queueNamesTheOtherGroupsThatLoseItsJobsOnceTheyAreFinished() {
+        create("shared", FOREVER, 1, 40);
+        commit("behind", "shared", 5);
+        commit("ahead", "shared", 40);
+        run("queues --create --queue shared --adopt");
+
+        assertThat(run("queues --alter --queue shared --config retention.ms=60000")
+                        .err())
+                .containsOnlyOnce("shared: ")
+                .contains("group behind has not read 35 jobs that will be deleted as soon as they are finished");
+        for (int offset = 0; offset < 7; offset++) {
+            run("queues --cancel --queue shared --partition 0 --offset " + offset);
+        }
+        assertThat(run("queues --alter --queue shared --config retention.ms=1000")
+                        .err())
+                .contains("up to 7 finished jobs", "behind has not read 2 of them", "behind has not read 33 jobs");
+    }
+
+    @Test
+    void adoptionCountsOnlyWhatOtherGroupsLose() {
+        create("followed", FOREVER, 1, 40);
+        commit("follower", "followed", 5);
+        create("unfollowed", FOREVER, 1, 40);
+        String adopt = "queues --create --adopt --config retention.ms=60000 --queue ";
+
+        assertThat(run(adopt + "followed").err())
+                .contains("followed: group follower has not read 35 jobs")
+                .doesNotContain("up to");
+        assertThat(run(adopt + "unfollowed").err()).doesNotContain("warning:");
+        assertThat(run(adopt + "absent").err()).doesNotContain("warning:");
+    }
+
+    @Test
+    void lagSaysHowManyOfItsRecordsAreDeleted() throws Exception {
+        create("outrun", FOREVER, 0, 40);
+        commit("slow", "outrun", 5);
+        for (int start : List.of(3, 12, 40)) {
+            trim("outrun", start);
+            var group = new ObjectMapper()
+                    .readTree(Scrape.get(cluster.layout().http(1), "/v1/groups/slow")
+                            .body());
+
+            assertThat(group.at("/offsets/0/lag/records").asLong()).isEqualTo(35);
+            assertThat(group.at("/offsets/0/lag/deleted_records").asLong()).isEqualTo(Math.max(0, start - 5));
+            assertThat(Scrape.get(cluster.layout().http(1), "/v1/topics/outrun/consumers")
+                            .body())
+                    .contains("\"lag\":" + (40 - Math.max(5, start)));
+        }
+    }
+
+    @Test
     void deletedKeyCountsWithTheValueBehindIt() {
         create("history", FOREVER, 30, 7);
         write("history", 10, 3);

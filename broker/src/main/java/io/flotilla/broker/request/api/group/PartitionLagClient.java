@@ -60,6 +60,7 @@ public final class PartitionLagClient {
         return PartitionLag.newBuilder()
                 .setLogEndOffset(result.getLogEndOffset())
                 .setRecords(Math.max(0, result.getLogEndOffset() - offset))
+                .setDeletedRecords(Math.max(0, Math.min(result.getLogStartOffset(), result.getLogEndOffset()) - offset))
                 .setAgeMs(result.getAgeMs())
                 .build();
     }
