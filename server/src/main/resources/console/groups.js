@@ -2,6 +2,7 @@ import { get, getPartial } from "./api.js";
 import { badge } from "./dom.js";
 import { known, total, words } from "./format.js";
 import { showGroupList } from "./group-list.js";
+import { missingAcls } from "./user.js";
 
 /** @import {Commit, Group} from "./api.js" */
 
@@ -12,7 +13,10 @@ export const stateBadge = (state) => badge(state === "STABLE" ? "good" : state =
 export const readable = ({ lag }) => lag && lag.records - (lag.deleted_records ?? 0);
 
 /** @param {Group} group */
-export const totalLag = ({ offsets, uncommitted }) => total([...offsets, ...uncommitted].map(readable));
+export function totalLag({ offsets, uncommitted }) {
+  const partitions = [...offsets, ...uncommitted];
+  return !partitions.length && missingAcls("TOPIC") ? undefined : total(partitions.map(readable));
+}
 
 /** @param {import("./page.js").Page} page */
 export function showGroups(page) {

@@ -193,6 +193,7 @@ test("each list that ACLs shorten names the missing ACL", async () => {
     await open(path);
     await see(`needs ${acls}.`);
     assert.doesNotMatch(await page.locator("main").innerText(), /There are no|has committed no|has read no/, path);
+    assert.doesNotMatch(await page.locator("main").innerText(), /(Lag|Depth), records\s+0/, path);
     await shoot(`team-${path.replace("/", "-")}`);
   }
   await click("payments-1");

@@ -267,6 +267,7 @@ test("an 8-byte number is not taken for a schema's id", async () => {
 test("a diff shows the name of the changed field", async () => {
   const text = (name) => ({ name, type: "string" });
   const status = (...more) => ({ name: "status", type: { type: "enum", name: "Stage", symbols: ["A", "B", "C", "D", "E", "F", "G", "H", ...more] } });
+  await fill("parcels", 1, []);
   for (const changed of [status(), status("LOST")]) {
     await register("parcels-value", { type: "record", name: "Parcel", fields: [text("sender"), text("street"), changed, text("city"), text("country")] });
   }
