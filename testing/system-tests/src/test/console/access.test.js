@@ -139,7 +139,11 @@ test("a token that expires interrupts neither a tail nor a form", async () => {
 });
 
 test("after a token expires, another user sees nothing of the previous one's page", async () => {
-  await logIn(token("viewer", 10), "groups/billing");
+  await newPage({ ignoreHTTPSErrors: true });
+  await open("groups/billing");
+  await field("Token").waitFor(); // the token's time must not run while the page loads
+  await field("Token").fill(token("viewer", 20));
+  await click("Log in");
   await row("visible").waitFor();
   await see("Your login has expired");
   await field("Token").fill(token("nobody"));
