@@ -20,10 +20,12 @@ function token(user, seconds = 3600) {
   return `${signed}.${sign("sha256", Buffer.from(signed), privateKey).toString("base64url")}`;
 }
 
+/** A short-lived token comes from a function, so that its time does not run while the page loads. */
 async function logIn(bearer, path = "", keepPrevious = false) {
   await newPage({ ignoreHTTPSErrors: true, colorScheme: "dark" }, keepPrevious);
   await open(path);
-  await field("Token").fill(bearer);
+  await field("Token").waitFor();
+  await field("Token").fill(typeof bearer === "function" ? bearer() : bearer);
   await click("Log in");
   await dialogClosed();
 }
@@ -115,7 +117,7 @@ test("a token outlasts a reload and serves a tail, and an expired one brings bac
 
 test("a token that expires interrupts neither a tail nor a form", async () => {
   await asAdmin("topics", { name: "live", partitions: 1 });
-  await logIn(token("CN=admin", 15), "topics/live/records");
+  await logIn(() => token("CN=admin", 15), "topics/live/records");
   await click("Tail");
   await see("Tailing");
   await click("Publish record");
@@ -139,11 +141,7 @@ test("a token that expires interrupts neither a tail nor a form", async () => {
 });
 
 test("after a token expires, another user sees nothing of the previous one's page", async () => {
-  await newPage({ ignoreHTTPSErrors: true });
-  await open("groups/billing");
-  await field("Token").waitFor(); // the token's time must not run while the page loads
-  await field("Token").fill(token("viewer", 20));
-  await click("Log in");
+  await logIn(() => token("viewer", 20), "groups/billing");
   await row("visible").waitFor();
   await see("Your login has expired");
   await field("Token").fill(token("nobody"));
