@@ -53,11 +53,12 @@ public final class TrashAdmin {
             var request = ListTrashRequest.newBuilder().setBrokerId(broker).setTopic(topic);
             ListTrashResponse page;
             do {
+                var retried = new RetriedErrors();
                 page = calls.call(
                         TrashServiceGrpc.getListTrashMethod(),
                         request.build(),
                         Optional.empty(),
-                        response -> overloaded(response.getError()));
+                        response -> retried.of(response.getError()));
                 page.getEntriesList().forEach(entry -> entries.add(new Entry(broker, entry)));
                 request.setAfter(page.getNextAfter());
             } while (!page.getNextAfter().isEmpty());
@@ -71,9 +72,10 @@ public final class TrashAdmin {
         int[] entries = {0};
         var failures = onEveryBroker(broker -> {
             var request = PurgeTrashRequest.newBuilder().setBrokerId(broker).setTopic(topic);
+            var retried = new RetriedErrors();
             return calls.call(TrashServiceGrpc.getPurgeTrashMethod(), request.build(), Optional.empty(), response -> {
                         entries[0] += response.getEntries(); // also those of an attempt that is repeated
-                        return overloaded(response.getError());
+                        return retried.of(response.getError());
                     })
                     .getError();
         });
@@ -87,6 +89,7 @@ public final class TrashAdmin {
 
     /** The room in the broker's log directories. The response holds that broker's error. */
     public ListTrashResponse rooms(int brokerId) {
+        var retried = new RetriedErrors();
         return calls.call(
                 TrashServiceGrpc.getListTrashMethod(),
                 ListTrashRequest.newBuilder()
@@ -94,16 +97,17 @@ public final class TrashAdmin {
                         .setRooms(true)
                         .build(),
                 Optional.empty(),
-                response -> overloaded(response.getError()));
+                response -> retried.of(response.getError()));
     }
 
     /** The response holds the error of the broker that has the entry. */
     public ReleaseTrashResponse release(ReleaseTrashRequest request) {
+        var retried = new RetriedErrors();
         return calls.call(
                 TrashServiceGrpc.getReleaseTrashMethod(),
                 request,
                 Optional.empty(),
-                response -> overloaded(response.getError()));
+                response -> retried.of(response.getError()));
     }
 
     private SortedMap<Integer, String> onEveryBroker(Function<Integer, Error> action) {
@@ -112,7 +116,7 @@ public final class TrashAdmin {
             try {
                 errorOf(action.apply(broker.id())).ifPresent(error -> failures.put(broker.id(), error.message()));
             } catch (FlotillaException e) {
-                if (e.error().code() != ErrorCode.OVERLOADED) {
+                if (e.error().code() != ErrorCode.OVERLOADED && e.error().code() != ErrorCode.REQUEST_TIMED_OUT) {
                     throw e;
                 }
                 failures.put(broker.id(), e.error().message());
@@ -121,9 +125,18 @@ public final class TrashAdmin {
         return failures;
     }
 
-    /** The error to retry: the broker is still applying a deletion, or its replicas are catching up. */
-    private static Optional<FlotillaError> overloaded(Error error) {
-        return errorOf(error).filter(found -> found.code() == ErrorCode.OVERLOADED);
+    /** Selects the errors in the responses of one call that are worth another attempt. */
+    private static final class RetriedErrors {
+        /** The broker is still applying a deletion, or its replicas are catching up. */
+        private boolean wasBusy;
+
+        /** A broker that times out at once is probably down. One that was busy may just have had too little time. */
+        Optional<FlotillaError> of(Error error) {
+            return errorOf(error).filter(found -> {
+                wasBusy |= found.code() == ErrorCode.OVERLOADED;
+                return found.code() == ErrorCode.OVERLOADED || (wasBusy && found.code() == ErrorCode.REQUEST_TIMED_OUT);
+            });
+        }
     }
 
     private static Optional<FlotillaError> errorOf(Error error) {
