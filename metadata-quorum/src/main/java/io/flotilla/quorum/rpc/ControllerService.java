@@ -32,6 +32,7 @@ import io.flotilla.proto.internal.v1.CreateTopicsCommand;
 import io.flotilla.proto.internal.v1.DeleteTopicsCommand;
 import io.flotilla.proto.internal.v1.HeartbeatRequest;
 import io.flotilla.proto.internal.v1.HeartbeatResponse;
+import io.flotilla.proto.internal.v1.NoopCommand;
 import io.flotilla.proto.internal.v1.RegisterBrokerRequest;
 import io.flotilla.proto.internal.v1.RegisterBrokerResponse;
 import io.flotilla.proto.internal.v1.RegisterControllerRequest;
@@ -248,6 +249,23 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
     public void describeQuorum(
             ControllerServiceDescribeQuorumRequest request,
             StreamObserver<ControllerServiceDescribeQuorumResponse> observer) {
+        if (!request.getConfirmLeadership()) {
+            describe(observer);
+            return;
+        }
+        commands.submit(Command.newBuilder()
+                        .setNoop(NoopCommand.getDefaultInstance())
+                        .build())
+                .whenComplete((result, failure) -> {
+                    if (failure == null) {
+                        describe(observer);
+                    } else {
+                        observer.onError(StatusErrors.toStatus(StatusErrors.ofFailure(failure)));
+                    }
+                });
+    }
+
+    private void describe(StreamObserver<ControllerServiceDescribeQuorumResponse> observer) {
         try {
             respond(
                     observer,

@@ -50,6 +50,9 @@ final class ControllerNode implements AutoCloseable {
     /** Whether another voter could take over. */
     boolean hasSuccessor;
 
+    /** Whether another voter has been elected without this node's knowledge, so that no command commits. */
+    boolean isCutOff;
+
     Executor planners = Runnable::run;
     int resignations;
 
@@ -178,7 +181,7 @@ final class ControllerNode implements AutoCloseable {
 
     private CompletableFuture<CommandResult> submit(Command command) {
         submitted.add(command);
-        if (leader.isEmpty() || leader.getAsInt() != NODE) {
+        if (isCutOff || leader.isEmpty() || leader.getAsInt() != NODE) {
             FlotillaError error = new ControllerHints(
                             Map.of(2, new Endpoint("two", 9093)), metadata::image, () -> leader)
                     .notController("not here");

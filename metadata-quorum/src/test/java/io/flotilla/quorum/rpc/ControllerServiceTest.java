@@ -282,6 +282,22 @@ class ControllerServiceTest {
     }
 
     @Test
+    void leaderThatCannotCommitConfirmsNoRevision() {
+        var request = ControllerServiceDescribeQuorumRequest.newBuilder()
+                .setConfirmLeadership(true)
+                .build();
+        long revision = controller.image().revision();
+        assertThat(controller.calls().describeQuorum(request).getResponse().getMetadataRevision())
+                .isEqualTo(revision);
+
+        controller.isCutOff = true;
+
+        FlotillaError rejection =
+                StatusErrors.ofFailure(catchThrowable(() -> controller.calls().describeQuorum(request)));
+        assertThat(rejection.code()).isEqualTo(ErrorCode.NOT_CONTROLLER);
+    }
+
+    @Test
     void deposedControllerKeepsServingTheFeedAndNamesTheActiveOne() {
         TestBroker.serving(controller, 1);
         List<FollowResponse> received = follow("c1");

@@ -235,7 +235,11 @@ final class BrokerServices {
     }
 
     private static TrashApi trashApi(BrokerContext base) {
-        return new TrashApi(base.peers, base.security.authorizer(), new ControllerRevision(base.forwarder, base.clock));
+        return new TrashApi(
+                base.peers,
+                base.security.authorizer(),
+                new ControllerRevision(base.forwarder, base.clock),
+                ControllerRevision.confirmed(base.forwarder, base.clock));
     }
 
     private GrpcTransports transports(BrokerContext base, Endpoint self, DataPath path, GroupEngine coordinator) {

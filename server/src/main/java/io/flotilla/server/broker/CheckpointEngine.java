@@ -13,7 +13,6 @@ import io.flotilla.proto.internal.v1.CheckpointServiceGrpc;
 import io.flotilla.proto.internal.v1.CheckpointStepRequest;
 import io.flotilla.proto.internal.v1.CheckpointStepResponse;
 import io.flotilla.proto.internal.v1.RetainedCheckpoints;
-import io.flotilla.proto.v1.DescribeQuorumResponse;
 import io.flotilla.server.backup.RestoredSettings;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.Readings;
@@ -65,10 +64,7 @@ final class CheckpointEngine implements MetricGroup {
                 base.clock,
                 base.applied::image,
                 revision -> base.revisions.await(revision, CALLER),
-                () -> base.forwarder
-                        .describeQuorum(CALLER)
-                        .thenApply(DescribeQuorumResponse::getMetadataRevision)
-                        .toCompletableFuture(),
+                () -> base.forwarder.confirmedRevision(CALLER).toCompletableFuture(),
                 remote.generation,
                 () -> manifests.coordinator.retain(0, NO_CHANGE),
                 remote.heartbeats::requireUnused,

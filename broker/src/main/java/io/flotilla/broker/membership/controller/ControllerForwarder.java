@@ -40,4 +40,10 @@ public interface ControllerForwarder {
     CompletionStage<AdministrativeResult> administer(AdministrativeOperation operation, CallContext caller);
 
     CompletionStage<DescribeQuorumResponse> describeQuorum(CallContext caller);
+
+    /**
+     * A revision that includes every change committed before the call, which that of {@link #describeQuorum} may not
+     * during a change of the controller. It costs a write to the quorum's log.
+     */
+    CompletionStage<Long> confirmedRevision(CallContext caller);
 }

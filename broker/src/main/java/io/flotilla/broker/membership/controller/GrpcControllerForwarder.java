@@ -170,8 +170,18 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
 
     @Override
     public CompletionStage<DescribeQuorumResponse> describeQuorum(CallContext caller) {
+        return describeQuorum(caller, false);
+    }
+
+    @Override
+    public CompletionStage<Long> confirmedRevision(CallContext caller) {
+        return describeQuorum(caller, true).thenApply(DescribeQuorumResponse::getMetadataRevision);
+    }
+
+    private CompletionStage<DescribeQuorumResponse> describeQuorum(CallContext caller, boolean confirmLeadership) {
         var envelope = ControllerServiceDescribeQuorumRequest.newBuilder()
                 .setContext(message(caller))
+                .setConfirmLeadership(confirmLeadership)
                 .build();
         return forward(caller, ControllerServiceGrpc::newFutureStub, stub -> stub.describeQuorum(envelope))
                 .thenApply(response -> response.getResponse());

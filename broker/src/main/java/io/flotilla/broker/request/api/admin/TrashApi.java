@@ -28,9 +28,13 @@ import java.util.function.Supplier;
  * of the response, so that the client does not retry it elsewhere. Thread-safe; never blocks.
  *
  * @param controllerRevision negative if no controller responds
+ * @param confirmedRevision the same, but never from a deposed controller, which may not know of a deletion
  */
 public record TrashApi(
-        GrpcPeerClient peers, Authorizer authorizer, Supplier<CompletableFuture<Long>> controllerRevision) {
+        GrpcPeerClient peers,
+        Authorizer authorizer,
+        Supplier<CompletableFuture<Long>> controllerRevision,
+        Supplier<CompletableFuture<Long>> confirmedRevision) {
     public CompletableFuture<ListTrashResponse> list(ListTrashRequest request, CallContext caller) {
         return authorized(
                 caller,
@@ -71,7 +75,7 @@ public record TrashApi(
 
     public CompletableFuture<PurgeTrashResponse> purge(PurgeTrashRequest request, CallContext caller) {
         return authorized(caller, AclOperation.ALTER, () -> {
-            var response = controllerRevision
+            var response = confirmedRevision
                     .get()
                     .thenCompose(revision -> peers.method(TrashServiceGrpc.getPurgeTrashMethod())
                             .call(

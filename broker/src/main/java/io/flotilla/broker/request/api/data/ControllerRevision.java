@@ -34,6 +34,12 @@ public final class ControllerRevision implements Supplier<CompletableFuture<Long
         this.request = request;
     }
 
+    /** For a decision that a stale revision would make wrong. See {@link ControllerForwarder#confirmedRevision}. */
+    public static ControllerRevision confirmed(ControllerForwarder controller, Clock clock) {
+        return new ControllerRevision(() -> controller.confirmedRevision(
+                CallContext.internal("confirmed-revision").until(clock.nanos() + TIMEOUT_NANOS)));
+    }
+
     /** The revision, or {@link #UNAVAILABLE}. The future is shared and never fails. */
     @Override
     public synchronized CompletableFuture<Long> get() {
