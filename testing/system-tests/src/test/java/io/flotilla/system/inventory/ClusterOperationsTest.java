@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClusterOperationsTest {
-    /** The config keys whose default has changed since that release. Each needs a note in upgrading.md. */
+    /** The config keys whose default has changed since that release. Each needs a step in the changelog. */
     private static final List<String> CHANGED_DEFAULTS = List.of("share.retry.backoff.ms");
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
