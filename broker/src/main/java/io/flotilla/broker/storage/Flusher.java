@@ -20,6 +20,10 @@ import org.jspecify.annotations.Nullable;
  * progress, in which its newest task also completes the earlier ones. Logs whose acknowledgements do not wait for an
  * fsync report their unsynced bytes and are flushed together. The first failure takes the directory offline and fails
  * all later tasks. Thread-safe; needs no closing.
+ *
+ * <p>A busy log, which keeps receiving large appends, fsyncs its segment. Size alone is not the rule, because a lone
+ * large commit would then wait for two fsyncs. Only a few logs may do so at once: with 48 busy logs and fsyncs of 2 ms,
+ * having no limit cost 60% of the rate.
  */
 public final class Flusher {
     private record PendingFlush(FlushTask flushTask, Consumer<FlushTask> whenDone) {}

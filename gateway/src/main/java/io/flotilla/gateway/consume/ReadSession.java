@@ -39,7 +39,11 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A Read stream: finds the start offsets, reports them, and then delivers records. Confined to the loop. */
+/**
+ * A Read stream: finds the start offsets, reports them, and then delivers records. Confined to the loop.
+ *
+ * <p>After a truncation a Read fails, where Consume rewinds, because it promises not to repeat an offset.
+ */
 final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> implements RecordFeed.Listener {
     private static final long KEEPALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * in its response and in later ones, since those records may have waited for it. Earlier ones are not restarted, or a
  * consumer's other threads would keep a stuck record locked for ever. A worker starts its records in the order of their
  * delivery. One thread.
+ *
+ * <p>A record that has timed out keeps its place in the window, or a stuck worker would use up the attempts of the
+ * whole queue. A timeout counts as an attempt only for the records that the worker has started.
  */
 final class PrefetchWindow {
     /** Bounds the cost of finishing a record. */

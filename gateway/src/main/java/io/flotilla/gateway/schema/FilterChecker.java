@@ -38,6 +38,10 @@ import java.util.function.Function;
 /**
  * Keeps the filters of share groups and the schemas of their topics in agreement, whichever of them changes.
  * Thread-safe; never blocks.
+ *
+ * <p>A first version may lack a filter's field, because producers register their schemas themselves, and must not be
+ * stopped by a filter that awaits a later version. A renamed Protobuf field is not followed by its number, because a
+ * record's fields would then depend on its subject's history, which can be deleted.
  */
 final class FilterChecker implements FilterSchemaCheck {
     private static final String VALUE_SUFFIX = "-value";

@@ -26,6 +26,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs the quorum changes that operators request, one at a time. A call returns within two seconds, with the progress
  * if the change is unfinished; a retry waits for the same change. Thread-safe; nothing to close.
+ *
+ * <p>A new voter's identity is verified first, because a wrong endpoint blocks Ratis's membership changes for a minute.
  */
 public final class QuorumChanges {
     private static final Logger LOG = LoggerFactory.getLogger(QuorumChanges.class);

@@ -38,6 +38,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends GET requests to a source's schema registry, and bounds their responses in size and time. Blocks; thread-safe.
  * An error has the code REQUEST_TIMED_OUT if the registry does not serve at all, and INVALID_CONFIG otherwise.
+ *
+ * <p>It follows no redirects, since they would take the credentials elsewhere.
  */
 final class RegistryClient {
     private static final int RESPONSE_BYTES_MAX = 4 << 20;

@@ -22,7 +22,12 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Commits the positions of stopped groups in a cluster that has a copy of their topics. Blocks its caller. */
+/**
+ * Commits the positions of stopped groups in a cluster that has a copy of their topics. Blocks its caller.
+ *
+ * <p>MirrorMaker's own translation cannot be exact, because it keeps at most 64 offset pairs per partition. So the
+ * records are paired by their digests, backwards, since only the ends of the two logs are known to correspond.
+ */
 public final class OffsetTranslation {
     private static final Comparator<TopicPartition> BY_NAME =
             Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition);

@@ -24,6 +24,8 @@ import java.util.function.Supplier;
 /**
  * Fails a call as soon as the metadata moves its target. A frozen or cut-off broker does not close its connections, and
  * would hold the call until its deadline. Must be notified after the image is published. Thread-safe.
+ *
+ * <p>A queue's request for records is not failed this way, because its response may hold locks.
  */
 public final class InFlightCalls implements MetadataListener {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);

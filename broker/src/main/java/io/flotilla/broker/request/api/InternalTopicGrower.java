@@ -22,6 +22,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Asks the controller to add replicas to an internal topic that was created before all brokers had registered. Brokers
  * ask because below feature level 17, only they know the configured replication factor. Owned by the metadata loop.
+ *
+ * <p>The controller chooses the replicas, because a broker with stale metadata could overwrite a reassignment.
  */
 public final class InternalTopicGrower implements MetadataListener {
     private static final Logger LOG = LoggerFactory.getLogger(InternalTopicGrower.class);

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Establishes who a client is, from its certificate, password, token or ticket. Failures are FlotillaExceptions.
  * Thread-safe; only the methods that say so block.
+ *
+ * <p>gRPC has no SCRAM exchange, because stubs could not compute a proof without a library. A token issued after an
+ * exchange would cross a plaintext network on every call, where it is as good as the password until it expires.
  */
 public final class Authenticator {
     public static final String PLAIN = "PLAIN";

@@ -18,7 +18,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Decides, on one metadata image, whether a share group's failed records may move to its dead-letter topic. */
+/**
+ * Decides, on one metadata image, whether a share group's failed records may move to its dead-letter topic.
+ *
+ * <p>Each write checks the ACLs again, since they may have been revoked after the dead-letter topic was set.
+ */
 public record DeadLetterPolicy(Authorizer authorizer, MetadataImage image, String group) {
     private static final TopicConfigKey OPT_IN = TopicConfigKey.ERRORS_DEADLETTERQUEUE_GROUP_ENABLE;
 

@@ -46,6 +46,9 @@ import java.util.stream.Stream;
  * Restores one topic from a checkpoint. The cluster holds all progress, so an interrupted run can be repeated, from any
  * host. One thread; the caller closes the bucket's store and the admin client.
  *
+ * <p>The values that the original inherited are not copied into the topic, which would then miss a later rise of the
+ * default.
+ *
  * @param notes receives the lines for the operator, from any thread
  */
 public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consumer<String> notes) {

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Returns the cursors between which the newest records before a position lie, or the oldest ones after it. Each step
  * runs after the previous one has ended.
+ *
+ * <p>The client then reads the records with the page route. That reads them twice, but one code path handles encodings,
+ * large records and memory.
  */
 final class RangeRoute {
     static final List<String> NEWEST_PARAMETERS =

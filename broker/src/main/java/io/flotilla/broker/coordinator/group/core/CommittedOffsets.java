@@ -26,7 +26,12 @@ import java.util.OptionalLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Commits, resets, deletes and fetches a group's offsets. Stateless. */
+/**
+ * Commits, resets, deletes and fetches a group's offsets. Stateless.
+ *
+ * <p>kafkajs commits -1 and -2 to mean the log end and start, so negative offsets are stored. Native responses omit
+ * them, because released clients would fetch at them.
+ */
 final class CommittedOffsets {
     private CommittedOffsets() {}
 

@@ -27,6 +27,9 @@ import java.util.concurrent.TimeUnit;
  * classic member counts as connected only during its JoinGroup, which reports its owned partitions and reconciles it
  * with its target. It is never the group's leader, and its generation is its member epoch. Created per decision.
  * Rejecting either kind of member instead would stop a group during its rolling restart.
+ *
+ * <p>Unlike in Kafka, the group becomes classic again only when it is empty. Classic members keep working in it, so a
+ * rollback needs no second conversion.
  */
 record MixedGroup(Group group, GroupContext context, EventTime now) {
     Decision<Optional<ClassicResponse>> join(ClassicJoin join) {
