@@ -87,6 +87,7 @@ class RandomCommandsTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = 7)
+    @Tag("system")
     void mirrorsKeepTheInvariantsAndSurviveSnapshots(long seed) throws IOException {
         Random random = new Random(seed);
         List<String> deleted = new ArrayList<>();

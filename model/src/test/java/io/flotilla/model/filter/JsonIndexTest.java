@@ -10,6 +10,7 @@ import java.util.Random;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An index changes no verdict. {@link SqliteAgreementTest} checks the verdicts without one. */
@@ -27,6 +28,7 @@ class JsonIndexTest {
     private final Random random = new Random(SEED);
 
     @Test
+    @Tag("system")
     void randomFiltersGetTheSameVerdictsFromOneIndex() {
         System.out.println("JsonIndexTest: -Dflotilla.filter.seed=" + SEED);
         List<RecordFilter> filters = Stream.generate(() -> RecordFilter.parse(

@@ -17,6 +17,7 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -59,6 +60,7 @@ class SqliteAgreementTest {
     }
 
     @Test
+    @Tag("system")
     void randomFiltersSelectWhatSqliteSelects(@TempDir Path folder) throws Exception {
         System.out.println("SqliteAgreementTest: -Dflotilla.filter.seed=" + SEED);
         var script = new StringBuilder("""

@@ -42,6 +42,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -180,6 +181,7 @@ class DirectoryTrashTest {
     }
 
     @Test
+    @Tag("system")
     void powerLossAtAnyStepLeavesEveryRecordInTheLogOrInTheTrash() {
         boolean finished = false;
         for (int operations = 0; !finished; operations++) {

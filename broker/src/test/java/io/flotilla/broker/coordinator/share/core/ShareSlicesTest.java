@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pcollections.TreePMap;
 
@@ -54,6 +55,7 @@ class ShareSlicesTest {
     }
 
     @Test
+    @Tag("system")
     void interruptedCopyFinishesNoJob() {
         delay(60);
         assertThat(copy(Long.MAX_VALUE)).isGreaterThan(1);
