@@ -312,6 +312,26 @@
           <configuration><parameters>true</parameters></configuration>
         </plugin>
         <plugin>
+          <!-- Mutation testing. Only scripts/dev/pitest.sh runs it. -->
+          <groupId>org.pitest</groupId>
+          <artifactId>pitest-maven</artifactId>
+          <version>1.30.2</version>
+          <dependencies>
+            <dependency><groupId>org.pitest</groupId><artifactId>pitest-junit5-plugin</artifactId><version>1.2.3</version></dependency>
+          </dependencies>
+          <configuration>
+            <parseSurefireConfig>false</parseSurefireConfig>
+            <parseSurefireArgLine>false</parseSurefireArgLine>
+            <argLine>-ea -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.jvm.arguments} ${test.jvm.pool} ${test.jvm.access}</argLine>
+            <excludedGroups>system,slow</excludedGroups>
+            <excludedMethods>toString</excludedMethods>
+            <outputFormats>CSV,HTML</outputFormats>
+            <threads>2</threads>
+            <!-- The script also builds the modules that the mutated one depends on. -->
+            <failWhenNoMutations>false</failWhenNoMutations>
+          </configuration>
+        </plugin>
+        <plugin>
           <!-- The formatter: mvn spotless:apply. -->
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
