@@ -92,7 +92,13 @@ public final class ConsoleProducerCommand implements Callable<Integer> {
         if (encoding.encodesKeys() && !format.parsesKeys()) {
             throw new ParameterException(spec.commandLine(), "encoding keys requires --property parse.key=true");
         }
-        encoding.load(topic, cluster, properties);
+        try (EncodeOptions encoder = encoding) {
+            encoder.load(topic, cluster, properties);
+            return produce(format);
+        }
+    }
+
+    private int produce(LineFormat format) throws IOException, CommandFailure {
         if (codec != null) {
             properties.put("compression.type", codec);
         }
@@ -109,7 +115,7 @@ public final class ConsoleProducerCommand implements Callable<Integer> {
                 } else if (encoding.encodesValues() && format.isBlank(line)) {
                     continue;
                 }
-                var record = encoding.encode(format.record(line, number), number, cluster, properties);
+                var record = encoding.encode(format.record(line, number), lines);
                 var unused = producer.send(delayed(record), (done, e) -> {
                     if (e == null) {
                         sent.incrementAndGet();

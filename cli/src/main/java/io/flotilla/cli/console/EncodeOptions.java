@@ -1,11 +1,10 @@
 package io.flotilla.cli.console;
 
-import com.google.common.base.Stopwatch;
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.console.RecordSchemas.Registered;
-import io.flotilla.client.ClientConfig;
 import io.flotilla.client.ProducerRecord;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.record.RecordHeader;
@@ -14,15 +13,16 @@ import io.flotilla.schema.api.Reference;
 import io.flotilla.schema.api.SchemaException;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The console producer's options that encode JSON keys and values with registered schemas. */
-final class EncodeOptions {
+/** The console producer's options that encode JSON keys and values with registered schemas. The command closes it. */
+final class EncodeOptions implements AutoCloseable {
     @Option(names = "--encode", description = "read values as JSON, and encode them with the latest TOPIC-value schema")
     private boolean values;
 
@@ -46,13 +46,17 @@ final class EncodeOptions {
     @Option(names = "--key-message-name", paramLabel = "NAME", description = "like --message-name, for keys")
     private String keyMessage = "";
 
+    private @Nullable RecordSchemas schemas;
     private @Nullable Registered valueSchema;
     private @Nullable Registered keySchema;
 
     /** The version that was last left for one with more doubles, which may lack a field of later lines. */
     private @Nullable Registered narrower;
 
-    private final Stopwatch sinceWidening = Stopwatch.createStarted();
+    /** The latest version of the value's subject, as looked up after the read {@link #latestRead} of the input. */
+    private @Nullable Registered latest;
+
+    private long latestRead;
 
     boolean encodesValues() {
         return values || valueId != null || !valueMessage.isEmpty();
@@ -66,38 +70,37 @@ final class EncodeOptions {
         if (!encodesValues() && !encodesKeys()) {
             return;
         }
-        try (var schemas = new RecordSchemas(cluster, properties)) {
-            if (encodesValues()) {
-                valueSchema = valueId == null
-                        ? schemas.version(topic + "-value", RecordSchemas.LATEST)
-                        : schemas.get(SchemaKey.of(valueId));
-            }
-            if (encodesKeys()) {
-                keySchema = keyId == null
-                        ? schemas.version(topic + "-key", RecordSchemas.OLDEST)
-                        : schemas.get(SchemaKey.of(keyId));
-            }
+        schemas = new RecordSchemas(cluster, properties);
+        if (encodesValues()) {
+            valueSchema = valueId == null
+                    ? schemas.version(topic + "-value", RecordSchemas.LATEST)
+                    : schemas.get(SchemaKey.of(valueId));
+        }
+        if (encodesKeys()) {
+            keySchema = keyId == null
+                    ? schemas.version(topic + "-key", RecordSchemas.OLDEST)
+                    : schemas.get(SchemaKey.of(keyId));
         }
     }
 
+    /** @param lines has just returned the record's line */
     @SuppressWarnings("NullAway") // key and value may be null; a record's compiled constructor does not show that
-    ProducerRecord encode(ProducerRecord record, long line, ClusterOptions cluster, Map<String, String> properties)
-            throws IOException, CommandFailure {
-        byte[] key = encode(record.key(), keySchema, keyMessage, line, "key");
-        widen(record, cluster, properties);
-        byte[] value;
+    ProducerRecord encode(ProducerRecord record, LineReader lines) throws CommandFailure {
+        byte[] key = record.key();
+        byte[] value = record.value();
         try {
-            value = encode(record.value(), valueSchema, valueMessage, line, "value");
-        } catch (CommandFailure mismatch) {
-            if (valueId != null) {
-                throw mismatch;
+            key = key == null || keySchema == null ? key : keySchema.encode(key, keyMessage, () -> {});
+        } catch (SchemaException e) {
+            throw mismatch(lines, "key", e);
+        }
+        try {
+            if (value != null && valueSchema != null) {
+                value = valueId == null
+                        ? encodeValue(value, valueSchema, record.topic() + "-value", lines)
+                        : valueSchema.encode(value, valueMessage, () -> {});
             }
-            // The line may use a version that was registered after the start.
-            try (var schemas = new RecordSchemas(cluster, properties)) {
-                Registered latest = schemas.version(record.topic() + "-value", RecordSchemas.LATEST);
-                valueSchema = narrower != null && latest.id() == valueSchema.id() ? narrower : latest;
-            }
-            value = encode(record.value(), valueSchema, valueMessage, line, "value");
+        } catch (SchemaException e) {
+            throw mismatch(lines, "value", e);
         }
         // Readers would prefer a copied header that names a schema to the new id.
         List<RecordHeader> headers = record.headers().stream()
@@ -107,35 +110,52 @@ final class EncodeOptions {
         return new ProducerRecord(record.topic(), null, null, key, value, headers);
     }
 
-    /**
-     * Moves to the latest version if that keeps a number which a float would round, and so not refuse. Looks once a
-     * second, since a request for each line would be slow.
-     */
-    private void widen(ProducerRecord record, ClusterOptions cluster, Map<String, String> properties)
-            throws IOException, CommandFailure {
-        byte[] json = record.value();
-        if (valueId != null
-                || valueSchema == null
-                || json == null
-                || sinceWidening.elapsed().toSeconds() < 1) {
-            return;
+    /** Moves to the latest version if only that accepts the value, or if it keeps digits that a float would round. */
+    private byte[] encodeValue(byte[] json, Registered own, String subject, LineReader lines) throws CommandFailure {
+        var rounded = new AtomicInteger();
+        byte[] value;
+        try {
+            value = own.encode(json, valueMessage, rounded::incrementAndGet);
+        } catch (SchemaException mismatch) {
+            Registered found = latest(subject, own, lines, ErrorMessages.escape(mismatch.getMessage()));
+            valueSchema = narrower != null && found.id() == own.id() ? narrower : found;
+            return valueSchema.encode(json, valueMessage, () -> {});
         }
-        ParsedSchema own = valueSchema.schema();
-        if (own.text().contains("float") || !own.references().isEmpty()) {
-            Map<String, String> impatient = new HashMap<>(properties);
-            impatient.put(ClientConfig.DEFAULT_API_TIMEOUT_MS, "1000");
-            try (var schemas = new RecordSchemas(cluster, impatient)) {
-                Registered latest = schemas.version(record.topic() + "-value", RecordSchemas.LATEST);
-                if (doubles(latest.schema()) > doubles(own)) {
-                    var unused = latest.encode(json, valueMessage);
-                    narrower = valueSchema;
-                    valueSchema = latest;
+        Registered found = rounded.get() == 0 ? own : latest(subject, own, lines, "a float would round a number");
+        if (found.id() != own.id()) {
+            try {
+                byte[] wider = found.encode(json, valueMessage, rounded::decrementAndGet);
+                if (rounded.get() > 0 || doubles(found.schema()) > doubles(own.schema())) {
+                    narrower = own;
+                    valueSchema = found;
+                    return wider;
                 }
-            } catch (FlotillaException | SchemaException _) {
-                // The registry is unavailable, or the latest version lacks a field of the line.
+            } catch (SchemaException _) {
+                // The latest version lacks a field of the line.
             }
         }
-        sinceWidening.reset().start();
+        return value;
+    }
+
+    /**
+     * Finds every version that was registered before the line was written. One look-up serves all lines of a read.
+     * Returns {@code own} if the subject has been deleted.
+     */
+    private Registered latest(String subject, Registered own, LineReader lines, String reason) throws CommandFailure {
+        if (latest == null || latestRead != lines.reads()) {
+            try {
+                latest = Objects.requireNonNull(schemas).version(subject, RecordSchemas.LATEST);
+            } catch (FlotillaException e) {
+                if (e.error().code() != ErrorCode.SUBJECT_NOT_FOUND) {
+                    throw new CommandFailure("line " + lines.lineNumber() + ": " + reason + ", and cannot look up"
+                            + " whether subject '" + subject + "' has a later version (--schema-id skips that): "
+                            + ErrorMessages.describe(e));
+                }
+                latest = own;
+            }
+            latestRead = lines.reads();
+        }
+        return latest;
     }
 
     private static long doubles(ParsedSchema schema) {
@@ -144,14 +164,15 @@ final class EncodeOptions {
                 .sum();
     }
 
-    private static byte @Nullable [] encode(
-            byte @Nullable [] json, @Nullable Registered schema, String message, long line, String part)
-            throws CommandFailure {
-        try {
-            return json == null || schema == null ? json : schema.encode(json, message);
-        } catch (SchemaException e) {
-            throw new CommandFailure(
-                    "line " + line + ": cannot encode the " + part + ": " + ErrorMessages.escape(e.getMessage()));
+    private static CommandFailure mismatch(LineReader lines, String part, SchemaException e) {
+        return new CommandFailure("line " + lines.lineNumber() + ": cannot encode the " + part + ": "
+                + ErrorMessages.escape(e.getMessage()));
+    }
+
+    @Override
+    public void close() {
+        if (schemas != null) {
+            schemas.close();
         }
     }
 }

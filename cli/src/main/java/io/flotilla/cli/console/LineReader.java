@@ -22,6 +22,7 @@ final class LineReader {
     private int limit;
     private boolean afterCarriageReturn;
     private long lineNumber;
+    private long reads;
 
     LineReader(InputStream in, int maxLineBytes) {
         this.in = in;
@@ -59,10 +60,18 @@ final class LineReader {
         return lineNumber;
     }
 
+    /**
+     * Counts the reads of the stream. While it stays the same, every line comes from input that has already arrived.
+     */
+    long reads() {
+        return reads;
+    }
+
     private boolean fill() throws IOException {
         if (position == limit) {
             position = 0;
             limit = in.read(buffer);
+            reads++;
         }
         return limit > 0;
     }

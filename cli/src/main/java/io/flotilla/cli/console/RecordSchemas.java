@@ -64,7 +64,7 @@ final class RecordSchemas implements AutoCloseable {
     /** @param heapBytes includes the references */
     record Registered(int id, ParsedSchema schema, int heapBytes) {
         /** Returns the id and the payload. Throws {@link SchemaException} if the JSON does not match. */
-        byte[] encode(byte[] json, String messageName) {
+        byte[] encode(byte[] json, String messageName, Runnable onRounding) {
             try {
                 String text = StandardCharsets.UTF_8
                         .newDecoder()
@@ -72,7 +72,7 @@ final class RecordSchemas implements AutoCloseable {
                         .toString();
                 byte[] prefix =
                         ByteBuffer.allocate(SchemaKey.ID_BYTES).putInt(1, id).array();
-                return Bytes.concat(prefix, schema.encode(text, messageName));
+                return Bytes.concat(prefix, schema.encode(text, messageName, onRounding));
             } catch (CharacterCodingException e) {
                 throw new SchemaException("it is not valid UTF-8; convert the input, for example with iconv -t UTF-8");
             }
@@ -91,7 +91,8 @@ final class RecordSchemas implements AutoCloseable {
     Registered version(String subject, int version) {
         var request = GetSchemaVersionRequest.newBuilder().setSubject(subject).setVersion(version);
         SchemaVersion found = admin.schemas().getVersion(request.build()).getVersion();
-        return registered(found.getId(), found.getSchema());
+        return schemas.asMap()
+                .computeIfAbsent(SchemaKey.of(found.getId()), _ -> registered(found.getId(), found.getSchema()));
     }
 
     Registered get(SchemaKey key) {

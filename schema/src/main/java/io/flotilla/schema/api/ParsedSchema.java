@@ -51,7 +51,12 @@ public interface ParsedSchema {
      * @param messageName which message of a Protobuf schema, by its full or its unambiguous simple name; empty for the
      *     first, and for the other formats
      */
-    byte[] encode(String json, String messageName);
+    default byte[] encode(String json, String messageName) {
+        return encode(json, messageName, () -> {});
+    }
+
+    /** @param onRounding runs for each number that a float rounds, and may also run if that is uncertain */
+    byte[] encode(String json, String messageName, Runnable onRounding);
 
     /**
      * The reverse of {@link #encode}: returns JSON on one line, as valid UTF-8. The buffer's position does not change.

@@ -43,17 +43,19 @@ final class AvroEncoder {
 
     private final Output out = new Output(256, 2 * SchemaLimits.JSON_BYTES_MAX);
     private final Map<Schema, UnionWrapping> unions;
+    private final Runnable onRounding;
     private long steps;
 
     /** Whether the value is from a default, where bytes are Latin-1 and logical types have no form of their own. */
     private boolean inDefault;
 
-    private AvroEncoder(Map<Schema, UnionWrapping> unions) {
+    private AvroEncoder(Map<Schema, UnionWrapping> unions, Runnable onRounding) {
         this.unions = unions;
+        this.onRounding = onRounding;
     }
 
-    static byte[] encode(Schema root, Map<Schema, UnionWrapping> unions, JsonNode value) {
-        AvroEncoder encoder = new AvroEncoder(unions);
+    static byte[] encode(Schema root, Map<Schema, UnionWrapping> unions, JsonNode value, Runnable onRounding) {
+        AvroEncoder encoder = new AvroEncoder(unions, onRounding);
         try {
             if (root.getType() == Schema.Type.BYTES) {
                 // Confluent's serializers write a top-level byte array without its length.
@@ -257,6 +259,9 @@ final class AvroEncoder {
             throw new Mismatch("a " + type.getName() + " would change " + JsonReader.describe(value) + " to "
                     + (single ? Float.toString((float) number) : Double.toString(number))
                     + "; round it, or use a long or a decimal in the schema");
+        }
+        if (single && value.isNumber() && !inDefault && FloatingPoint.floatRounds(value.doubleValue())) {
+            onRounding.run();
         }
         long bits = single ? Float.floatToIntBits((float) number) : Double.doubleToLongBits(number);
         for (int shift = 0; shift < (single ? 32 : 64); shift += 8) {

@@ -100,8 +100,8 @@ public final class AvroSchema extends AbstractSchema {
     }
 
     @Override
-    public byte[] encode(String json, String messageName) {
-        return AvroEncoder.encode(root, unions, JsonReader.readValue(json));
+    public byte[] encode(String json, String messageName, Runnable onRounding) {
+        return AvroEncoder.encode(root, unions, JsonReader.readValue(json), onRounding);
     }
 
     @Override

@@ -60,7 +60,7 @@ public final class JsonSchema extends AbstractSchema {
     }
 
     @Override
-    public byte[] encode(String json, String messageName) {
+    public byte[] encode(String json, String messageName, Runnable onRounding) {
         Validation.check(root, JsonReader.readValue(json));
         return JsonReader.minify(json).getBytes(StandardCharsets.UTF_8);
     }

@@ -55,20 +55,22 @@ final class JsonEncoder {
     private final JsonParser in;
     private final Descriptor root;
     private final AnyTypes types;
+    private final Runnable onRounding;
 
-    private JsonEncoder(String json, JsonParser in, Descriptor root, AnyTypes types) {
+    private JsonEncoder(String json, JsonParser in, Descriptor root, AnyTypes types, Runnable onRounding) {
         this.json = json;
         this.in = in;
         this.root = root;
         this.types = types;
+        this.onRounding = onRounding;
     }
 
-    static Message read(String json, Descriptor type, AnyTypes types) throws IOException {
+    static Message read(String json, Descriptor type, AnyTypes types, Runnable onRounding) throws IOException {
         if (json.length() > SchemaLimits.JSON_BYTES_MAX) {
             throw new SchemaException("the JSON exceeds the limit of " + SchemaLimits.JSON_BYTES_MAX + " bytes");
         }
         try (JsonParser in = JSON.createParser(json)) {
-            JsonEncoder encoder = new JsonEncoder(json, in, type, types);
+            JsonEncoder encoder = new JsonEncoder(json, in, type, types, onRounding);
             try {
                 in.nextToken();
                 Message message = encoder.message(type, 0);
@@ -223,7 +225,16 @@ final class JsonEncoder {
                     + (isFloat ? Float.toString((float) value) : Double.toString(value))
                     + "; round it, or use a string or a 64-bit integer");
         }
+        if (isFloat) {
+            reportRounding(text);
+        }
         return value;
+    }
+
+    private void reportRounding(String number) {
+        if (FloatingPoint.floatRounds(Double.parseDouble(number))) {
+            onRounding.run();
+        }
     }
 
     private ByteString bytes(String text) throws IOException {
@@ -272,6 +283,11 @@ final class JsonEncoder {
                 floating(in.getText(), false);
             } else if (token == JsonToken.VALUE_STRING || token == JsonToken.FIELD_NAME) {
                 expectUnicode(in.getText());
+            }
+            // Only JsonFormat knows which fields in an Any are floats.
+            if (type.getFullName().equals(AnyTypes.ANY)
+                    && NUMBER.matcher(in.getText()).matches()) {
+                reportRounding(in.getText());
             }
             if (open == 0) {
                 break;

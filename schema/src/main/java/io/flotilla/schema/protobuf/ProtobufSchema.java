@@ -168,7 +168,7 @@ public final class ProtobufSchema extends AbstractSchema {
     }
 
     @Override
-    public byte[] encode(String json, String messageName) {
+    public byte[] encode(String json, String messageName, Runnable onRounding) {
         Descriptor type = find(messageName);
         List<Integer> indexes = new ArrayList<>();
         for (Descriptor outer = type; outer != null; outer = outer.getContainingType()) {
@@ -179,7 +179,7 @@ public final class ProtobufSchema extends AbstractSchema {
             indexes.add(0, indexes.size());
         }
         try {
-            Message message = JsonEncoder.read(json, type, types);
+            Message message = JsonEncoder.read(json, type, types, onRounding);
             int prefix = indexes.stream()
                     .mapToInt(CodedOutputStream::computeSInt32SizeNoTag)
                     .sum();

@@ -29,6 +29,12 @@ public final class FloatingPoint {
                         && (written.doubleValue() == stored || written.doubleValue() % 1 != 0));
     }
 
+    /** Whether the number is a fraction, and the nearest float neither equals it nor prints as it. */
+    public static boolean floatRounds(double number) {
+        float stored = (float) number;
+        return number != stored && number != Math.rint(number) && number != Double.parseDouble(Float.toString(stored));
+    }
+
     /** Programs print either the fewest digits that identify a value, or a fixed number of them. */
     private static boolean printsAs(BigDecimal written, double stored, String shortest) {
         if (written.compareTo(new BigDecimal(shortest)) == 0) {

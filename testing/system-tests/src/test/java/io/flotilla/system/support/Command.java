@@ -23,13 +23,18 @@ public record Command(int code, String output) {
         return runWithInput("", args);
     }
 
-    /** Runs the command with this text on stdin, in UTF-8. Commands run one at a time, as they share System.in. */
-    public static synchronized Command runWithInput(String input, String... args) {
+    /** Runs the command with this text on stdin, in UTF-8. */
+    public static Command runWithInput(String input, String... args) {
+        return runWithInput(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)), args);
+    }
+
+    /** Commands run one at a time, as they share System.in. */
+    public static synchronized Command runWithInput(InputStream input, String... args) {
         InputStream stdin = System.in;
         PrintStream stdout = System.out;
         var output = new ByteArrayOutputStream();
         var writer = new PrintWriter(output, true, StandardCharsets.UTF_8);
-        System.setIn(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)));
+        System.setIn(input);
         System.setOut(divertThisThread(output, stdout));
         try {
             int code = Main.commandLine(args).setOut(writer).setErr(writer).execute(args);
