@@ -6,6 +6,7 @@ import * as grpc from "@grpc/grpc-js";
 import { Addresses } from "./addresses.js";
 import { Broker, CONNECT_MS, PROBE_MS, Patience, Silence, type Security, type Send } from "./broker.js";
 import { CONNECTION_FAILED, FlotillaError, checkOptions, closed, isUnanswered, known } from "./errors.js";
+import type { Floats } from "./floats.js";
 import type { OnError } from "./records.js";
 import { newStop, sleep } from "./timing.js";
 import type { Method } from "./wire.js";
@@ -58,11 +59,10 @@ export class Connection {
   readonly leases = new Set<{ revoke(): Promise<void> }>();
   /** By subject, the latest version at its first use; by id, those that are known to exist. */
   readonly schemaIds = new Map<number | string, number>();
-  /** By id, the schema of each such version that may have a float. */
-  readonly floatSchemas = new Map<number, { text: string; references: object[] }>();
+  /** By id, the floats of each version that was looked up. */
+  readonly floats = new Map<number, Floats>();
   /** By subject, the ids of the last version that was taken for its doubles, and of the one that it replaced. */
   readonly widened = new Map<string, [number, number]>();
-  wideningFailedAt = -Infinity;
   readonly streamPatience = new Patience();
   grantsLeases = true;
   readonly retryTimeoutMs: number;

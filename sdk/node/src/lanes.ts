@@ -9,7 +9,7 @@ import { Retry, type Connection } from "./connection.js";
 import { FlotillaError, REFUSED, fromMessage, known } from "./errors.js";
 import { hasJson } from "./records.js";
 import { Token } from "./routing.js";
-import { adopt, isMismatch, pin, pinLatest, widen } from "./schemas.js";
+import { adopt, isMismatch, mayRound, pin, pinLatest, widen } from "./schemas.js";
 import { withoutOwners, type Sends } from "./sends.js";
 import { fieldsOf, method, publish, streams, type Pending, type ResponseOf } from "./wire.js";
 
@@ -26,6 +26,8 @@ const [STALL_MS, RETRY_STALL_MS] = [2_000, 8_000];
 /** How long records without a key avoid a partition that has stalled, and how often the metadata renews that. */
 const [AVOID_MS, DESCRIBE_MS] = [30_000, 10_000];
 const CHILD_POLL_MS = 50;
+/** How long records wait for a look-up that only a later one needs. */
+const WIDEN_MS = 1_000;
 
 type Response = ResponseOf<typeof streams.Publish>;
 type Described = { topics: { partitions: { index: number; leader: number }[] }[] };
@@ -71,12 +73,16 @@ export class Topic {
 
   /** If a schema is not found, removes its record and those after it from the array, and throws if it is first. */
   async pin(records: Outgoing[]): Promise<void> {
-    const fields = records.values().map(({ record }) => (Buffer.isBuffer(record) ? {} : record));
-    await widen(this.connection, this.name, fields);
+    let widened = false;
     for (let index = 0; index < records.length; index++) {
       const { record, deadline = Infinity } = records[index];
       if (Buffer.isBuffer(record) || !hasJson(record)) continue;
       try {
+        if (!widened && mayRound(this.connection, this.name, record)) {
+          const ms = Math.min(deadline - performance.now(), index > 0 ? WIDEN_MS : Infinity);
+          await widen(this.connection, this.name, new Retry(this.connection, ms));
+          widened = true;
+        }
         await pin(this.connection, this.name, record, new Retry(this.connection, deadline - performance.now()));
         this.hasJsonKeys ||= record.keyJson !== undefined && record.partition === undefined;
       } catch (error) {

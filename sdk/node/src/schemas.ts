@@ -4,20 +4,17 @@
  * A client keeps the version of TOPIC-value that it found first, until only a later one accepts a record, or may keep
  * digits that a float would round.
  */
-import { isDeepStrictEqual } from "node:util";
 import type { Connection, Retry } from "./connection.js";
 import { FlotillaError, known } from "./errors.js";
+import { Floats, type Schema } from "./floats.js";
 import { hasJson } from "./records.js";
 import { method, type PublishRecord } from "./wire.js";
 
 const OLDEST = -2;
-/** A float keeps six digits, so a number that it rounds has at least four on one side of its point. */
-const LONG_FRACTION = /\.\d{4}|\d{4}\./;
-const [WIDEN_MS, PAUSE_MS] = [1_000, 5_000];
 
 const defaultOf = (subject: string) => ({ subject, version: subject.endsWith("-key") ? OLDEST : 0 });
 
-type Version = { id: number; schema: { text: string; references: object[] } };
+type Version = { id: number; schema: Schema };
 const getSchema = method<{ id: number }>("SchemaService", "GetSchema");
 const getVersion = method<{ version: Version }>("SchemaService", "GetSchemaVersion");
 
@@ -33,21 +30,24 @@ export async function pin(connection: Connection, topic: string, record: Pinned,
   if (record.keyJson) record.keySchemaId = await lookUp(connection, record.keySchemaId || `${topic}-key`, retry);
 }
 
+export function mayRound(connection: Connection, topic: string, { valueJson, schemaId, version }: Pinned): boolean {
+  if (!valueJson || (schemaId && version !== "client's")) return false;
+  return connection.floats.get(connection.schemaIds.get(`${topic}-value`) ?? 0)?.mayRound(valueJson) ?? false;
+}
+
 /** Moves to the latest version if it may have a double for a float. A float rounds, so no refusal shows that. */
-export async function widen(connection: Connection, topic: string, records: Iterable<PublishRecord>): Promise<void> {
+export async function widen(connection: Connection, topic: string, retry: Retry): Promise<void> {
   const subject = `${topic}-value`;
-  const ownId = connection.schemaIds.get(subject) ?? 0;
-  const own = connection.floatSchemas.get(ownId);
-  if (!own || !Iterator.from(records).some(({ valueJson }) => valueJson && LONG_FRACTION.test(valueJson))) return;
-  // An outage of the registry must not stop a publisher whose schema the brokers have cached.
-  if (performance.now() < connection.wideningFailedAt + PAUSE_MS) return;
-  const latest = (await connection.attempt(getVersion, { subject }, WIDEN_MS).catch(() => undefined))?.version;
-  if (!latest) connection.wideningFailedAt = performance.now();
-  if (!latest || connection.widened.get(subject)?.includes(latest.id)) return;
-  const { text, references } = latest.schema;
-  if (text.split("double").length > own.text.split("double").length || !isDeepStrictEqual(references, own.references)) {
-    connection.widened.set(subject, [latest.id, ownId]);
-    connection.schemaIds.set(subject, remember(connection, latest));
+  const latest = await fetchId(connection, subject, retry).catch(({ reason, message, retriable }: FlotillaError) => {
+    if (reason === "SUBJECT_NOT_FOUND") return 0;
+    const cause = `a float would round a number, and cannot look up whether subject '${subject}' now has a double`;
+    throw new FlotillaError(reason, `${cause} (a schemaId skips that): ${message}`, retriable);
+  });
+  const own = connection.schemaIds.get(subject) ?? 0;
+  const [before, after] = [own, latest].map((id) => connection.floats.get(id));
+  if (before && after?.mayWiden(before) && !connection.widened.get(subject)?.includes(latest)) {
+    connection.widened.set(subject, [latest, own]);
+    connection.schemaIds.set(subject, latest);
   }
 }
 
@@ -84,7 +84,7 @@ export async function commitPinned(
 ): Promise<void> {
   const pinning = retry();
   for (const { topic, records } of topics) {
-    await widen(connection, topic, records);
+    if (records.some((record) => mayRound(connection, topic, record))) await widen(connection, topic, pinning);
     for (const record of records.filter(hasJson)) await pin(connection, topic, record, pinning);
   }
   for (;;) {
@@ -112,7 +112,7 @@ async function fetchId(connection: Connection, schema: number | string, retry: R
   try {
     // Keys take the oldest version, so that their bytes stay the same.
     return typeof schema === "string"
-      ? remember(connection, (await connection.call(getVersion, defaultOf(schema), { retry })).version)
+      ? await remember(connection, (await connection.call(getVersion, defaultOf(schema), { retry })).version, retry)
       : (await connection.call(getSchema, { id: schema }, { retry })).id;
   } catch (error) {
     const { reason, message, retriable } = known(error);
@@ -120,7 +120,15 @@ async function fetchId(connection: Connection, schema: number | string, retry: R
   }
 }
 
-function remember(connection: Connection, { id, schema }: Version): number {
-  if (schema.references.length > 0 || schema.text.includes("float")) connection.floatSchemas.set(id, schema);
+async function remember(connection: Connection, { id, schema }: Version, retry: Retry): Promise<number> {
+  if (connection.floats.has(id)) return id;
+  const schemas = new Map([["", schema]]);
+  for (const { references } of schemas.values()) {
+    for (const { subject, version } of references) {
+      const [key, request] = [`${version} ${subject}`, { subject, version, includeDeleted: true }];
+      if (!schemas.has(key)) schemas.set(key, (await connection.call(getVersion, request, { retry })).version.schema);
+    }
+  }
+  connection.floats.set(id, new Floats([...schemas.values()]));
   return id;
 }

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
-import { connect } from "flotilla-client";
+import { FlotillaError, connect } from "flotilla-client";
 import { Connection } from "../dist/connection.js";
 import { ConsumedRecord } from "../dist/records.js";
 
@@ -14,8 +14,8 @@ const NOTE = { name: "note", type: "string", default: "" };
 const real = (name, type) => ({ name, type, default: 0 });
 let client, name, id;
 
-async function register(part, text, type = "AVRO") {
-  const request = { subject: `${name}-${part}`, schema: { type: `SCHEMA_TYPE_${type}`, text } };
+async function register(part, text, type = "AVRO", references = []) {
+  const request = { subject: `${name}-${part}`, schema: { type: `SCHEMA_TYPE_${type}`, text, references } };
   return (await client.call("SchemaService/RegisterSchema", request)).version.id;
 }
 
@@ -264,20 +264,83 @@ test("a running publisher uses a float that has become a double", async () => {
   deepEqual((await decoded()).map((record) => record.json.ratio), [0.33333334, 1 / 3]);
 });
 
-test("a publisher of floats does not wait for an unavailable registry in each request", async (context) => {
+/** Until the mocks are restored. Returns the look-ups that have failed. */
+function stopRegistry({ mock }, retriable = true) {
+  const { attempt } = Connection.prototype;
+  const failed = [];
+  mock.method(Connection.prototype, "attempt", async function (rpc, request, ...others) {
+    if (!request.subject) return attempt.call(this, rpc, request, ...others);
+    failed.push(request);
+    throw new FlotillaError("COORDINATOR_NOT_AVAILABLE", "no leader", retriable);
+  });
+  return failed;
+}
+
+test("a number that a float would round waits for the registry", async (context) => {
   await registerFields(ID, real("ratio", "float"));
   await publish({ id: 0 });
-  const { attempt } = Connection.prototype;
-  let failed = 0;
-  context.mock.method(Connection.prototype, "attempt", async function (rpc, request, ...others) {
-    if (!request.subject) return attempt.call(this, rpc, request, ...others);
-    failed++;
-    throw new Error("no response");
+  await registerFields(ID, real("ratio", "double"));
+  stopRegistry(context);
+
+  const sent = [0.5, 1 / 3, 0.25].map((ratio) => publish({ id: 1, ratio }));
+  await sent[0];
+  context.mock.restoreAll();
+  await Promise.all(sent);
+
+  deepEqual((await decoded()).map((record) => record.json.ratio), [0, 0.5, 1 / 3, 0.25]);
+});
+
+for (const [type, text, first, rounded] of [
+  ["AVRO", '"float"', 0, 1.234e-44],
+  ["AVRO", '["null", "Part"]', { all: null }, { all: [0.5, 1 / 3] }],
+  ["PROTOBUF", 'syntax = "proto3"; message A { float the_ratio = 1; }', {}, { theRatio: "0.123456789" }],
+]) {
+  test(`a number that a float would round fails with the look-up: ${text}`, async (context) => {
+    const fields = [{ name: "all", type: ["null", { type: "array", items: "float" }] }];
+    await register("part", JSON.stringify({ type: "record", name: "Part", fields }));
+    const references = text.includes("Part") ? [{ name: "Part", subject: `${name}-part` }] : [];
+    await client.createQueue((name = randomUUID()), { partitions: 1 });
+    await register("value", text, type, references);
+    await publish(first);
+    stopRegistry(context, false);
+
+    const expected = { message: new RegExp(`float would round.*${name}-value.*no leader`), maybeApplied: false };
+    await rejects(publish(rounded), expected);
+    await rejects(client.transaction((transaction) => transaction.publish(name, null, { json: rounded })), expected);
   });
+}
 
-  for (const number of [1, 2, 3]) await publish({ id: number, ratio: 1 / 3 });
+test("records that lose nothing need no registry", { timeout: 30_000 }, async (context) => {
+  const schemaId = await registerFields(ID, NOTE, real("ratio", "float"), real("wide", "double"));
+  await Promise.all([publish({ id: 0 }), publish({ id: 0 }, { schemaId })]);
+  const failed = stopRegistry(context);
 
-  equal(failed, 1);
+  for (const ratio of [0.1, 1234.5, 0.33333334, 2 ** -20, 0.10000000149011612]) {
+    await publish({ id: 1, ratio, wide: 1 / 3, note: "0.123456789" });
+  }
+  await publish({ id: 2, ratio: 1 / 3 }, { schemaId });
+
+  deepEqual(failed, []);
+});
+
+test("one look-up covers the rounded records of a request", async (context) => {
+  await registerFields(ID, real("ratio", "float"));
+  await publish({ id: 0 });
+  const { mock } = context.mock.method(Connection.prototype, "attempt");
+
+  await Promise.all(Array.from({ length: 500 }, (_, number) => publish({ id: number, ratio: 1 / 3 })));
+
+  equal(mock.calls.filter((call) => call.arguments[1].subject).length, 1);
+});
+
+test("a running publisher uses a double of a version that drops another", async () => {
+  await registerFields(real("ratio", "float"), real("old", "double"));
+  await publish({});
+  await registerFields(real("ratio", "double"));
+
+  await publish({ ratio: 1 / 3 });
+
+  deepEqual((await decoded())[1].json, { ratio: 1 / 3 });
 });
 
 test("a transaction uses a double, unless its version lacks a field", async () => {

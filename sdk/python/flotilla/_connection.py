@@ -22,6 +22,7 @@ from ._addresses import Addresses
 from ._broker import MESSAGE_BYTES_MAX as MESSAGE_BYTES_MAX
 from ._broker import PROBE_SECONDS, Broker, Patience, Silence
 from ._errors import Error
+from ._floats import Floats
 from ._process import Forks
 from ._records import OnError
 from ._threads import Flag, log_aside, spawn
@@ -84,11 +85,10 @@ class Connection:
         self.detached = bool(options.get("detached"))
         # By subject, the default version at its first use; by id, those that are known to exist.
         self.schema_ids: dict[int | str, int] = {}
-        # By id, the Schema of each such version that may have a float.
-        self.float_schemas: dict[int, Any] = {}
+        # By id, the floats of each version that was looked up.
+        self.floats: dict[int, Floats] = {}
         # By subject, the ids of the last version that was taken for its doubles, and of the one that it replaced.
         self.widened: dict[str, tuple[int, int]] = {}
-        self.widening_failed_at = -math.inf
         if any(other.pid != self.pid for other in self._open.copy()):  # gRPC would hang.
             cause = "the parent process was using gRPC when it forked, as for a loop, a worker or a lock"
             advice = "end those first, drop gunicorn's --preload, or use multiprocessing's start method 'spawn'"

@@ -18,7 +18,7 @@ from ._connection import Connection, Retry
 from ._errors import Error
 from ._records import FieldPrefixes, Unpinned
 from ._routing import Token, parse_token
-from ._schemas import adopt, has_default_schema, is_mismatch, pin, pin_latest, widen
+from ._schemas import adopt, has_default_schema, is_mismatch, may_round, pin, pin_latest, widen
 from ._threads import Runner
 from .v1.error_pb2 import OUTCOME_NOT_APPLIED
 from .v1.log_pb2 import TopicRef
@@ -38,6 +38,8 @@ _STALL_MS, _RETRY_STALL_MS = 2_000, 8_000
 # How long records without a key avoid a partition that has stalled, and how often the metadata renews that.
 _AVOID_SECONDS, _DESCRIBE_SECONDS = 30, 10
 _CHILD_POLL_SECONDS = 0.05
+# How long records wait for a look-up that only a later one needs.
+_WIDEN_SECONDS = 1
 _RECORD = FieldPrefixes(PublishRequest.RECORDS_FIELD_NUMBER)
 
 Result = PublishResult | Error
@@ -99,16 +101,18 @@ class Topic(ABC):
 
     def pin(self, records: list[Outgoing]) -> None:
         """If a schema is not found, removes its record and those after it from the list, and raises if it is first."""
-        indexes = [index for index, each in enumerate(records) if type(each._data) in (Unpinned, _DefaultSchema)]
-        if indexes:
-            widen(self.connection, self.name, (records[index]._data for index in indexes))
-        for index in indexes:
+        widened = False
+        for index in [index for index, each in enumerate(records) if type(each._data) in (Unpinned, _DefaultSchema)]:
             record = records[index]
             message = PublishRecord.FromString(record._data)
             if type(record._data) is _DefaultSchema:
                 message.schema_id = 0
             kind = _DefaultSchema if has_default_schema(message) else bytes
             try:
+                if not widened and kind is _DefaultSchema and may_round(self.connection, self.name, message):
+                    seconds = min(record._deadline - time.monotonic(), _WIDEN_SECONDS if index else math.inf)
+                    widen(self.connection, self.name, Retry(self.connection, seconds))
+                    widened = True
                 pin(self.connection, self.name, message, Retry(self.connection, record._deadline - time.monotonic()))
             except Error:
                 del records[max(index, 1) :]

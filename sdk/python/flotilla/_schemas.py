@@ -4,19 +4,15 @@ A client keeps the version of TOPIC-value that it found first, until only a late
 digits that a float would round.
 """
 
-import re
-import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 
 from ._connection import Connection, Retry
 from ._errors import Error
+from ._floats import Floats
 from .v1.schemas_pb2 import GetSchemaRequest, GetSchemaVersionRequest, SchemaVersion
 from .v1.stream_pb2 import PublishRecord, TransactRequest
 
 _OLDEST = -2
-# A float keeps six digits, so a number that it rounds has at least four on one side of its point.
-_LONG_FRACTION = re.compile(rb"\.\d{4}|\d{4}\.")
-_WIDEN_SECONDS, _PAUSE_SECONDS = 1, 5
 
 
 def has_default_schema(record: PublishRecord) -> bool:
@@ -30,25 +26,26 @@ def pin(connection: Connection, topic: str, record: PublishRecord, retry: Retry)
         record.key_schema_id = _look_up(connection, record.key_schema_id or f"{topic}-key", retry)
 
 
-def widen(connection: Connection, topic: str, texts: Iterable[bytes]) -> None:
+def may_round(connection: Connection, topic: str, record: PublishRecord) -> bool:
+    """For a record without a schema id of its own."""
+    own = connection.floats.get(connection.schema_ids.get(f"{topic}-value", 0))
+    return own is not None and own.may_round(record.value_json)
+
+
+def widen(connection: Connection, topic: str, retry: Retry) -> None:
     """Moves to the latest version if it may have a double for a float. A float rounds, so no refusal shows that."""
     subject = f"{topic}-value"
-    own_id = connection.schema_ids.get(subject, 0)
-    if not (own := connection.float_schemas.get(own_id)) or not any(map(_LONG_FRACTION.search, texts)):
-        return
-    if time.monotonic() < connection.widening_failed_at + _PAUSE_SECONDS:
-        return
     try:
-        request = GetSchemaVersionRequest(subject=subject)
-        latest = connection.attempt("GetSchemaVersion", request, _WIDEN_SECONDS).version
-    except Error:
-        connection.widening_failed_at = time.monotonic()
-        return  # An outage of the registry must not stop a publisher whose schema the brokers have cached.
-    new = latest.schema
-    may_be_wider = new.text.count("double") > own.text.count("double") or new.references != own.references
-    if may_be_wider and latest.id not in connection.widened.get(subject, ()):
-        connection.widened[subject] = latest.id, own_id
-        connection.schema_ids[subject] = _remember(connection, latest)
+        latest = _fetch(connection, subject, retry)
+    except Error as error:
+        if error.reason == "SUBJECT_NOT_FOUND":
+            return
+        cause = f"a float would round a number, and cannot look up whether subject '{subject}' now has a double"
+        raise Error(error.reason, f"{cause} (a schema_id skips that): {error.message}", error.retriable) from None
+    own, floats = connection.schema_ids[subject], connection.floats
+    if floats[latest].may_widen(floats[own]) and latest not in connection.widened.get(subject, ()):
+        connection.widened[subject] = latest, own
+        connection.schema_ids[subject] = latest
 
 
 def pin_latest(connection: Connection, topic: str, records: list[PublishRecord], retry: Retry) -> bool:
@@ -78,9 +75,10 @@ def commit_pinned(
     connection: Connection, request: TransactRequest, retry: Callable[[], Retry], commit: Callable[[], object]
 ) -> None:
     defaults = {each.topic: own for each in request.topics if (own := list(filter(has_default_schema, each.records)))}
-    for name, records in defaults.items():
-        widen(connection, name, (record.value_json.encode() for record in records))
     pinning = retry()
+    for name, records in defaults.items():
+        if any(may_round(connection, name, record) for record in records):
+            widen(connection, name, pinning)
     for each in request.topics:
         for record in each.records:
             pin(connection, each.topic, record, pinning)
@@ -113,13 +111,19 @@ def _fetch(connection: Connection, schema: int | str, retry: Retry) -> int:
         if isinstance(schema, str):
             # Keys take the oldest version, so that their bytes stay the same.
             request = GetSchemaVersionRequest(subject=schema, version=_OLDEST if schema.endswith("-key") else 0)
-            return _remember(connection, connection.call("GetSchemaVersion", request, retry).version)
+            return _remember(connection, connection.call("GetSchemaVersion", request, retry).version, retry)
         return int(connection.call("GetSchema", GetSchemaRequest(id=schema), retry).id)
     except Error as error:
         raise Error(error.reason, error.message, error.retriable) from None
 
 
-def _remember(connection: Connection, version: SchemaVersion) -> int:
-    if version.schema.references or "float" in version.schema.text:
-        connection.float_schemas[version.id] = version.schema
+def _remember(connection: Connection, version: SchemaVersion, retry: Retry) -> int:
+    if version.id not in connection.floats:
+        schemas, seen = [version.schema], set[tuple[str, int]]()
+        for schema in schemas:
+            for subject, number in {(each.subject, each.version) for each in schema.references} - seen:
+                seen.add((subject, number))
+                request = GetSchemaVersionRequest(subject=subject, version=number, include_deleted=True)
+                schemas.append(connection.call("GetSchemaVersion", request, retry).version.schema)
+        connection.floats[version.id] = Floats(schemas)
     return version.id

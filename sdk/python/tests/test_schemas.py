@@ -9,7 +9,9 @@ import struct
 import time
 import unittest
 import uuid
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from decimal import Decimal
 from typing import Any
 from unittest import mock
@@ -23,6 +25,8 @@ from flotilla.v1.schemas_pb2_grpc import SchemaServiceStub
 SERVERS = os.environ["FLOTILLA_SERVERS"]
 ID = {"name": "id", "type": "int"}
 NOTE = {"name": "note", "type": "string", "default": ""}
+RATIO = {"name": "ratio", "type": "float", "default": 0}
+FLOATS = {"type": "array", "items": "float"}
 
 
 class SchemasTest(unittest.TestCase):
@@ -33,8 +37,10 @@ class SchemasTest(unittest.TestCase):
         self.client.create_queue(self.name, partitions=1)
         self.first_id = self.register_fields(ID)
 
-    def register(self, part: str, text: str, kind: str = "AVRO") -> int:
+    def register(self, part: str, text: str, kind: str = "AVRO", references: dict[str, str] | None = None) -> int:
         schema = schemas_pb2.Schema(type=f"SCHEMA_TYPE_{kind}", text=text)
+        for name, subject in (references or {}).items():
+            schema.references.add(name=name, subject=subject)
         request = schemas_pb2.RegisterSchemaRequest(subject=f"{self.name}-{part}", schema=schema)
         return int(self.client.stub(SchemaServiceStub).RegisterSchema(request).version.id)
 
@@ -301,22 +307,87 @@ class SchemasTest(unittest.TestCase):
 
         self.assertEqual([record.json["ratio"] for record in self.decoded()], [0.33333334, 1 / 3])
 
-    def test_publisher_of_floats_does_not_wait_for_an_unavailable_registry_in_each_request(self) -> None:
-        self.register_fields(ID, {"name": "ratio", "type": "float", "default": 0})
-        self.client.publish(self.name, json={"id": 0})
-        attempt, failed = self.client._connection.attempt, []
+    @contextmanager
+    def registry_down(self, retriable: bool = True) -> Iterator[list[object]]:
+        """Yields the look-ups that have failed."""
+        attempt, failed = self.client._connection.attempt, list[object]()
 
-        def without_registry(method: str, *arguments: Any) -> Any:
+        def without_registry(method: str, request: object, *arguments: Any) -> Any:
             if method == "GetSchemaVersion":
-                failed.append(method)
-                raise flotilla.Error("REQUEST_TIMED_OUT", "no response", True)
-            return attempt(method, *arguments)
+                failed.append(request)
+                raise flotilla.Error("COORDINATOR_NOT_AVAILABLE", "no leader", retriable)
+            return attempt(method, request, *arguments)
 
         with mock.patch.object(self.client._connection, "attempt", without_registry):
-            for number in range(3):
-                self.client.publish(self.name, json={"id": number, "ratio": 1 / 3})
+            yield failed
 
-        self.assertEqual(len(failed), 1)
+    def test_number_that_a_float_would_round_waits_for_the_registry(self) -> None:
+        self.register_fields(ID, RATIO)
+        self.client.publish(self.name, json={"id": 0})
+        self.register_fields(ID, RATIO | {"type": "double"})
+
+        with self.registry_down():
+            sent = [self.client.send(self.name, json={"id": 1, "ratio": ratio}) for ratio in (0.5, 1 / 3, 0.25)]
+            sent[0].result()
+        self.client.flush()
+
+        self.assertEqual([record.json["ratio"] for record in self.decoded()], [0, 0.5, 1 / 3, 0.25])
+
+    def test_number_that_a_float_would_round_fails_with_the_look_up(self) -> None:
+        part = {"type": "record", "name": "Part", "fields": [{"name": "all", "type": ["null", FLOATS]}]}
+        self.register("part", json.dumps(part))
+        references = {"Part": f"{self.name}-part"}
+        cases: list[tuple[str, str, object, object]] = [
+            ("AVRO", '"float"', 0, 1.234e-44),
+            ("AVRO", '["null", "Part"]', None, {"all": [0.5, 1 / 3]}),
+            ("PROTOBUF", 'syntax = "proto3"; message A { float the_ratio = 1; }', {}, {"theRatio": "0.123456789"}),
+        ]
+        for kind, text, first, rounded in cases:
+            self.name = uuid.uuid4().hex
+            with self.subTest(text):
+                self.client.create_queue(self.name, partitions=1)
+                self.register("value", text, kind, references if "Part" in text else {})
+                self.client.publish(self.name, json=first)
+                error = f"float would round.*{self.name}-value.*no leader"
+                with self.registry_down(retriable=False):
+                    with self.assertRaisesRegex(flotilla.Error, error):
+                        self.client.publish(self.name, json=rounded)
+                    with self.assertRaisesRegex(flotilla.Error, error), self.client.transaction() as transaction:
+                        transaction.publish(self.name, json=rounded)
+
+    def test_records_that_lose_nothing_need_no_registry(self) -> None:
+        own = self.register_fields(ID, NOTE, RATIO, {"name": "wide", "type": "double", "default": 0})
+        self.client.publish(self.name, json={"id": 0}, schema_id=own)
+        self.client.publish(self.name, json={"id": 0})
+
+        with self.registry_down() as failed:
+            for ratio in (0.1, 1234.5, 0.33333334, 2**-20, 0.10000000149011612):
+                self.client.send(self.name, json={"id": 1, "ratio": ratio, "wide": 1 / 3, "note": "0.123456789"})
+            self.client.send(self.name, json={"id": 2, "ratio": 1 / 3}, schema_id=own)
+            self.client.flush(30)
+
+        self.assertEqual((failed, len(self.decoded())), ([], 8))
+
+    def test_one_look_up_covers_the_rounded_records_of_a_request(self) -> None:
+        self.register_fields(ID, RATIO)
+        self.client.publish(self.name, json={"id": 0})
+
+        with mock.patch.object(self.client._connection, "attempt", wraps=self.client._connection.attempt) as attempt:
+            for number in range(500):
+                self.client.send(self.name, json={"id": number, "ratio": 1 / 3})
+            self.client.flush()
+
+        methods = [call.args[0] for call in attempt.call_args_list]
+        self.assertEqual(methods.count("GetSchemaVersion"), methods.count("Publish"))
+
+    def test_running_publisher_uses_a_double_of_a_version_that_drops_another(self) -> None:
+        self.register_fields(RATIO, {"name": "old", "type": "double", "default": 0})
+        self.client.publish(self.name, json={})
+        self.register_fields(RATIO | {"type": "double"})
+
+        self.client.publish(self.name, json={"ratio": 1 / 3})
+
+        self.assertEqual(self.decoded()[1].json, {"ratio": 1 / 3})
 
     def test_transaction_uses_a_double_unless_its_version_lacks_a_field(self) -> None:
         ratio, other = ({"name": name, "type": "float", "default": 0} for name in ("ratio", "other"))
