@@ -61,8 +61,8 @@ export class Connection {
   readonly schemaIds = new Map<number | string, number>();
   /** By id, the floats of each version that was looked up. */
   readonly floats = new Map<number, Floats>();
-  /** By subject, the ids of the last version that was taken for its doubles, and of the one that it replaced. */
-  readonly widened = new Map<string, [number, number]>();
+  /** By subject, a later version with more doubles, and whether records still try it. */
+  readonly widened = new Map<string, { id: number; preferred: boolean }>();
   readonly streamPatience = new Patience();
   grantsLeases = true;
   readonly retryTimeoutMs: number;

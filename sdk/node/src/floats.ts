@@ -16,10 +16,12 @@ const fold = (name: string) => name.replaceAll("_", "").toLowerCase();
 export class Floats {
   readonly #fields: Set<string>;
   readonly #doubles: number;
+  readonly #words: Set<string>;
 
   constructor(schemas: Schema[]) {
     this.#fields = new Set(schemas.flatMap(floatFields).map(fold));
     this.#doubles = schemas.reduce((sum, { text }) => sum + text.split("double").length - 1, 0);
+    this.#words = new Set(schemas.flatMap(({ text }) => text.match(/\w+/g) ?? []).map(fold));
   }
 
   mayRound(text: string): boolean {
@@ -29,6 +31,11 @@ export class Floats {
 
   mayWiden(earlier: Floats): boolean {
     return this.#doubles > earlier.#doubles || [...earlier.#fields].some((name) => !this.#fields.has(name));
+  }
+
+  lacksAField(earlier: Floats, text: string): boolean {
+    const names = text.matchAll(/"(\w+)":/g).map(([, name]) => fold(name));
+    return names.some((name) => earlier.#words.has(name) && !this.#words.has(name));
   }
 
   #rounds(value: unknown, inFloat: boolean): boolean {

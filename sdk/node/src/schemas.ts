@@ -1,8 +1,8 @@
 /**
  * Gives the JSON of a record its schema id, so that a retry stores the same bytes.
  *
- * A client keeps the version of TOPIC-value that it found first, until only a later one accepts a record, or may keep
- * digits that a float would round.
+ * A client keeps the version of TOPIC-value that it found first, until only a later one accepts a record. Once a
+ * float would round a number, it prefers a later version with a double, for the records whose fields that has.
  */
 import type { Connection, Retry } from "./connection.js";
 import { FlotillaError, known } from "./errors.js";
@@ -25,17 +25,17 @@ export async function pin(connection: Connection, topic: string, record: Pinned,
   if (record.valueJson && record.version !== "latest") {
     const given = record.version ? undefined : record.schemaId;
     record.schemaId = await lookUp(connection, given || `${topic}-value`, retry);
-    if (!given) record.version = "client's";
+    if (!given) [record.schemaId, record.version] = [choose(connection, topic, record.valueJson), "client's"];
   }
   if (record.keyJson) record.keySchemaId = await lookUp(connection, record.keySchemaId || `${topic}-key`, retry);
 }
 
 export function mayRound(connection: Connection, topic: string, { valueJson, schemaId, version }: Pinned): boolean {
   if (!valueJson || (schemaId && version !== "client's")) return false;
-  return connection.floats.get(connection.schemaIds.get(`${topic}-value`) ?? 0)?.mayRound(valueJson) ?? false;
+  return connection.floats.get(choose(connection, topic, valueJson))?.mayRound(valueJson) ?? false;
 }
 
-/** Moves to the latest version if it may have a double for a float. A float rounds, so no refusal shows that. */
+/** Prefers the latest version if it may have a double for a float. A float rounds, so no refusal shows that. */
 export async function widen(connection: Connection, topic: string, retry: Retry): Promise<void> {
   const subject = `${topic}-value`;
   const latest = await fetchId(connection, subject, retry).catch(({ reason, message, retriable }: FlotillaError) => {
@@ -43,11 +43,9 @@ export async function widen(connection: Connection, topic: string, retry: Retry)
     const cause = `a float would round a number, and cannot look up whether subject '${subject}' now has a double`;
     throw new FlotillaError(reason, `${cause} (a schemaId skips that): ${message}`, retriable);
   });
-  const own = connection.schemaIds.get(subject) ?? 0;
-  const [before, after] = [own, latest].map((id) => connection.floats.get(id));
-  if (before && after?.mayWiden(before) && !connection.widened.get(subject)?.includes(latest)) {
-    connection.widened.set(subject, [latest, own]);
-    connection.schemaIds.set(subject, latest);
+  const [before, after] = [connection.schemaIds.get(subject) ?? 0, latest].map((id) => connection.floats.get(id));
+  if (before && after?.mayWiden(before) && connection.widened.get(subject)?.id !== latest) {
+    connection.widened.set(subject, { id: latest, preferred: true });
   }
 }
 
@@ -61,16 +59,19 @@ export async function pinLatest(
   const own = records.filter((record) => record.version === "client's");
   // If the look-up fails, the caller reports why the records were refused.
   const latest = own.length > 0 && (await fetchId(connection, `${topic}-value`, retry).catch(() => 0));
-  const [wider, replaced] = connection.widened.get(`${topic}-value`) ?? [];
-  // The version with the doubles may lack a field that the program still sends.
-  const schemaId = latest === wider && own[0].schemaId === wider ? replaced : latest;
+  const wider = connection.widened.get(`${topic}-value`);
+  const refusedByWider = wider?.preferred && wider.id === latest && own.some((record) => record.schemaId === latest);
+  const schemaId = refusedByWider ? connection.schemaIds.get(`${topic}-value`) : latest;
   if (!schemaId || own.every((record) => record.schemaId === schemaId)) return false;
   for (const record of own) [record.schemaId, record.version] = [schemaId, "latest"];
   return true;
 }
 
 export function adopt(connection: Connection, topic: string, stored: Pinned): void {
-  if (stored.version === "latest" && stored.schemaId) connection.schemaIds.set(`${topic}-value`, stored.schemaId);
+  if (stored.version !== "latest" || !stored.schemaId) return;
+  connection.schemaIds.set(`${topic}-value`, stored.schemaId);
+  const wider = connection.widened.get(`${topic}-value`);
+  if (wider) wider.preferred = false;
 }
 
 export const isMismatch = (error: FlotillaError) =>
@@ -99,6 +100,13 @@ export async function commitPinned(
     }
   }
   for (const { topic, records } of topics) records.forEach((record) => adopt(connection, topic, record));
+}
+
+/** Returns 0 before the first look-up. */
+function choose({ schemaIds, widened, floats }: Connection, topic: string, json: string): number {
+  const [own, wider] = [schemaIds.get(`${topic}-value`) ?? 0, widened.get(`${topic}-value`)];
+  const before = floats.get(own);
+  return before && wider?.preferred && !floats.get(wider.id)?.lacksAField(before, json) ? wider.id : own;
 }
 
 async function lookUp(connection: Connection, schema: number | string, retry: Retry): Promise<number> {

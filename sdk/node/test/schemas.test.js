@@ -343,6 +343,31 @@ test("a running publisher uses a double of a version that drops another", async 
   deepEqual((await decoded())[1].json, { ratio: 1 / 3 });
 });
 
+test("only a record with a field that the wider version lacks keeps the float", async () => {
+  await registerFields(real("ratio", "float"), NOTE);
+  await publish({});
+  await registerFields(real("ratio", "double"));
+
+  await Promise.all(["old", undefined, "old", undefined].map((note) => publish({ ratio: 1 / 3, note })));
+
+  deepEqual((await decoded()).map((record) => record.json.ratio), [0, 0.33333334, 1 / 3, 0.33333334, 1 / 3]);
+});
+
+test("a running publisher returns to its float if the wider version refuses a record", async (context) => {
+  const part = (...fields) => ({ name: "part", type: { type: "record", name: "Part", fields }, default: {} });
+  const value = { ratio: 1 / 3, part: { ratio: 0.5 } };
+  await registerFields(real("ratio", "float"), part(real("ratio", "float")));
+  await publish(value);
+  await registerFields(real("ratio", "double"), part());
+  await publish(value);
+  const { mock } = context.mock.method(Connection.prototype, "attempt");
+
+  await publish(value);
+
+  equal(mock.callCount(), 2);
+  deepEqual((await decoded()).map((record) => record.json.part), Array(3).fill(value.part));
+});
+
 test("a transaction uses a double, unless its version lacks a field", async () => {
   const ratio = real("ratio", "double");
   await registerFields(ID, real("ratio", "float"), real("other", "float"));

@@ -11,6 +11,7 @@ from .v1.schemas_pb2 import SCHEMA_TYPE_JSON, SCHEMA_TYPE_PROTOBUF, Schema
 _LONG_NUMBER = re.compile(r"[\d.]{8}|\d[eE]-")
 # Protobuf also takes a number in a string.
 _NUMBER = re.compile(r"-?\d+(\.\d+)?([eE][+-]?\d+)?")
+_NAME = re.compile(r'"(\w+)":')
 _WHOLE_VALUE = ""
 _parse = json.JSONDecoder(parse_float=str).decode
 
@@ -21,6 +22,7 @@ class Floats:
     def __init__(self, schemas: Sequence[Schema]) -> None:
         self._fields = {_fold(name) for schema in schemas for name in _float_fields(schema)}
         self._doubles = sum(schema.text.count("double") for schema in schemas)
+        self._words = {_fold(word) for schema in schemas for word in re.findall(r"\w+", schema.text)}
 
     def may_round(self, text: str) -> bool:
         if not self._fields or not _LONG_NUMBER.search(text):
@@ -29,6 +31,9 @@ class Floats:
 
     def may_widen(self, earlier: "Floats") -> bool:
         return self._doubles > earlier._doubles or not self._fields >= earlier._fields
+
+    def lacks_a_field(self, earlier: "Floats", text: str) -> bool:
+        return any(name in earlier._words and name not in self._words for name in map(_fold, _NAME.findall(text)))
 
     def _rounds(self, value: object, in_float: bool) -> bool:
         if isinstance(value, dict):

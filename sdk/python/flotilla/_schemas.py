@@ -1,7 +1,7 @@
 """Gives the JSON of a record its schema id, so that a retry stores the same bytes.
 
-A client keeps the version of TOPIC-value that it found first, until only a later one accepts a record, or may keep
-digits that a float would round.
+A client keeps the version of TOPIC-value that it found first, until only a later one accepts a record. Once a
+float would round a number, it prefers a later version with a double, for the records whose fields that has.
 """
 
 from collections.abc import Callable
@@ -20,20 +20,22 @@ def has_default_schema(record: PublishRecord) -> bool:
 
 
 def pin(connection: Connection, topic: str, record: PublishRecord, retry: Retry) -> None:
-    if record.HasField("value_json"):
-        record.schema_id = _look_up(connection, record.schema_id or f"{topic}-value", retry)
+    if has_default_schema(record):
+        record.schema_id = _choose(connection, topic, record) or _look_up(connection, f"{topic}-value", retry)
+    elif record.HasField("value_json"):
+        _look_up(connection, record.schema_id, retry)
     if record.HasField("key_json"):
         record.key_schema_id = _look_up(connection, record.key_schema_id or f"{topic}-key", retry)
 
 
 def may_round(connection: Connection, topic: str, record: PublishRecord) -> bool:
     """For a record without a schema id of its own."""
-    own = connection.floats.get(connection.schema_ids.get(f"{topic}-value", 0))
+    own = connection.floats.get(_choose(connection, topic, record))
     return own is not None and own.may_round(record.value_json)
 
 
 def widen(connection: Connection, topic: str, retry: Retry) -> None:
-    """Moves to the latest version if it may have a double for a float. A float rounds, so no refusal shows that."""
+    """Prefers the latest version if it may have a double for a float. A float rounds, so no refusal shows that."""
     subject = f"{topic}-value"
     try:
         latest = _fetch(connection, subject, retry)
@@ -42,10 +44,9 @@ def widen(connection: Connection, topic: str, retry: Retry) -> None:
             return
         cause = f"a float would round a number, and cannot look up whether subject '{subject}' now has a double"
         raise Error(error.reason, f"{cause} (a schema_id skips that): {error.message}", error.retriable) from None
-    own, floats = connection.schema_ids[subject], connection.floats
-    if floats[latest].may_widen(floats[own]) and latest not in connection.widened.get(subject, ()):
-        connection.widened[subject] = latest, own
-        connection.schema_ids[subject] = latest
+    own = connection.floats[connection.schema_ids[subject]]
+    if connection.floats[latest].may_widen(own) and connection.widened.get(subject) != (latest, False):
+        connection.widened[subject] = latest, True
 
 
 def pin_latest(connection: Connection, topic: str, records: list[PublishRecord], retry: Retry) -> bool:
@@ -54,9 +55,9 @@ def pin_latest(connection: Connection, topic: str, records: list[PublishRecord],
         latest = _fetch(connection, f"{topic}-value", retry)
     except Error:
         return False  # The caller reports why the records were refused.
-    wider, replaced = connection.widened.get(f"{topic}-value", (0, 0))
-    if latest == wider == records[0].schema_id:  # It may lack a field that the program still sends.
-        latest = replaced
+    is_wider = connection.widened.get(f"{topic}-value") == (latest, True)
+    if is_wider and any(record.schema_id == latest for record in records):
+        latest = connection.schema_ids[f"{topic}-value"]
     changed = any(record.schema_id != latest for record in records)
     for record in records:
         record.schema_id = latest
@@ -64,7 +65,10 @@ def pin_latest(connection: Connection, topic: str, records: list[PublishRecord],
 
 
 def adopt(connection: Connection, topic: str, stored: PublishRecord) -> None:
-    connection.schema_ids[f"{topic}-value"] = stored.schema_id
+    subject = f"{topic}-value"
+    connection.schema_ids[subject] = stored.schema_id
+    if subject in connection.widened:
+        connection.widened[subject] = connection.widened[subject][0], False
 
 
 def is_mismatch(error: Error) -> bool:
@@ -97,6 +101,13 @@ def commit_pinned(
             moved.append(topic)
     for name in moved:
         adopt(connection, name, defaults[name][0])
+
+
+def _choose(connection: Connection, topic: str, record: PublishRecord) -> int:
+    """Returns 0 before the first look-up."""
+    own, floats = connection.schema_ids.get(f"{topic}-value", 0), connection.floats
+    wider, preferred = connection.widened.get(f"{topic}-value", (0, False))
+    return wider if preferred and not floats[wider].lacks_a_field(floats[own], record.value_json) else own
 
 
 def _look_up(connection: Connection, schema: int | str, retry: Retry) -> int:

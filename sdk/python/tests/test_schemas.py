@@ -389,6 +389,33 @@ class SchemasTest(unittest.TestCase):
 
         self.assertEqual(self.decoded()[1].json, {"ratio": 1 / 3})
 
+    def test_only_a_record_with_a_field_that_the_wider_version_lacks_keeps_the_float(self) -> None:
+        self.register_fields(RATIO, NOTE)
+        self.client.publish(self.name, json={})
+        self.register_fields(RATIO | {"type": "double"})
+
+        for other in ({"note": "old"}, {}) * 2:
+            self.client.send(self.name, json={"ratio": 1 / 3, **other})
+        self.client.flush()
+
+        self.assertEqual([record.json["ratio"] for record in self.decoded()[1:]], [0.33333334, 1 / 3] * 2)
+
+    def test_running_publisher_returns_to_its_float_if_the_wider_version_refuses_a_record(self) -> None:
+        def part(*fields: object) -> object:
+            return {"name": "part", "type": {"type": "record", "name": "Part", "fields": fields}, "default": {}}
+
+        self.register_fields(RATIO, part(RATIO))
+        value = {"ratio": 1 / 3, "part": {"ratio": 0.5}}
+        self.client.publish(self.name, json=value)
+        self.register_fields(RATIO | {"type": "double"}, part())
+        self.client.publish(self.name, json=value)
+
+        with mock.patch.object(self.client._connection, "attempt", wraps=self.client._connection.attempt) as attempt:
+            self.client.publish(self.name, json=value)
+
+        self.assertEqual([call.args[0] for call in attempt.call_args_list], ["GetSchemaVersion", "Publish"])
+        self.assertEqual([record.json["part"] for record in self.decoded()], [value["part"]] * 3)
+
     def test_transaction_uses_a_double_unless_its_version_lacks_a_field(self) -> None:
         ratio, other = ({"name": name, "type": "float", "default": 0} for name in ("ratio", "other"))
         wide = {"type": "double"}
