@@ -12,7 +12,6 @@ import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.SchemaType;
 import io.flotilla.system.support.Command;
 import io.flotilla.system.support.InProcessCluster;
-import io.flotilla.system.support.Subjects;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,6 +29,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The console producer and the gateway round a number only if the latest version of the subject asks for it. */
 @Tag("system")
@@ -47,7 +48,9 @@ class WidenedFloatTest {
 
     @BeforeEach
     void createATopicApartFromTheRegistry() {
-        new Subjects(CLUSTER.admin().schemas()).register("first", Subjects.avro("'int'"));
+        try (var first = new JsonClient(CLUSTER.address(1))) {
+            first.register("first", JsonClient.AVRO);
+        }
         registry = CLUSTER.leader(InternalTopics.SCHEMAS, 0);
         broker = registry % 3 + 1;
         CLUSTER.createTopic(new NewTopic(topic, 0, 0, Map.of(), Map.of(0, List.of(broker))));
@@ -82,18 +85,25 @@ class WidenedFloatTest {
         assertThat(stored()).containsExactly(ROUNDED, THIRD);
     }
 
-    @Test
-    void aProtobufFloatIsWidenedToo() {
-        String proto = "syntax = 'proto3'; message Value { %s v = %d; }";
+    @ParameterizedTest
+    @ValueSource(strings = {"{'inner':{'v':%s}}", "{'any':{'@type':'type.googleapis.com/Inner','v':%s}}"})
+    void aProtobufFloatIsWidenedToo(String value) {
+        String proto = """
+                syntax = "proto3";
+                import "google/protobuf/any.proto";
+                message Value { Inner inner = 1; google.protobuf.Any any = 2; }
+                message Inner { %s v = %d; }
+                """;
+        String third = json(value.formatted(1.0 / 3));
         client.register(topic + "-value", SchemaType.SCHEMA_TYPE_PROTOBUF, proto.formatted("float", 1));
 
-        Command run = produce(List.of(() -> THIRD, () -> {
+        Command run = produce(List.of(() -> third, () -> {
             client.register(topic + "-value", SchemaType.SCHEMA_TYPE_PROTOBUF, proto.formatted("double", 2));
-            return THIRD;
+            return third;
         }));
 
         assertThat(run.code()).as(run.output()).isZero();
-        assertThat(stored()).containsExactly(ROUNDED, THIRD);
+        assertThat(stored()).containsExactly(json(value.formatted("0.33333334")), third);
     }
 
     @Test
