@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.error.ErrorCode;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** A record's latest receipt counts until the record is delivered again. */
@@ -149,6 +150,81 @@ class LateReceiptTest {
                         .locks()
                         .acknowledge("member", List.of(new RangeAck(0, 0, List.of(LockAction.ACCEPT))), queue.now()))
                 .isPresent();
+    }
+
+    @Test
+    void renewalRegainsNoLockBeyondTheLimit() {
+        Acquisition lock = expired(0, 0);
+        queue.configure("share.partition.max.record.locks", "1");
+
+        assertThat(queue.ack(lock, 0, LockAction.RENEW)).isEmpty();
+        assertThat(queue.ack(lock, 1, LockAction.RENEW)).contains(ErrorCode.INVALID_RECORD_STATE);
+    }
+
+    @Test
+    void postponementOfParkedRecordsIsAClientWriteAndKeepsEachRecordOnce() {
+        queue.scanUnordered(100);
+        Acquisition lock = queue.acquire(100);
+        offsets(lock).forEach(offset -> queue.ack(lock, offset, LockAction.RELEASE));
+        queue.partition.limitMemory(0, 1 << 20, queue.now());
+        queue.commit();
+        queue.failOver();
+
+        assertThat(queue.ack(new LockAck(99, lock.lockId(), LockAction.POSTPONE, 60_000, "")))
+                .isEmpty();
+
+        assertThat(queue.stored().waiting()).isEqualTo(100);
+        queue.after(1_000);
+        assertThat(queue.stored().waiting()).isOne();
+        assertThat(queue.stored().unfinished()).isEqualTo(100);
+        assertThat(queue.stored().progress().getClientWrites()).isEqualTo(2);
+    }
+
+    @Test
+    void parkedRecordsAtTheEdgesOfAPurgeAndATruncationStayOrGo() {
+        Acquisition lock = expired(new long[100]);
+        queue.partition.limitMemory(0, 1 << 20, queue.now());
+
+        queue.progress().purge(50, 1);
+        queue.progress().truncateTo(90);
+        assertThat(queue.ack(lock, 60, LockAction.ACCEPT)).isEmpty();
+
+        SharePartition.Rescan rescan = queue.partition.rescanOf(50);
+        assertThat(rescan.offsets()).as("the summary has their state").isEmpty();
+        queue.partition.limitMemory(1 << 20, 1 << 20, queue.now());
+        queue.after(1_000);
+        queue.partition.onRescanned(queue.partition.nextRescan(90, queue.now()), List.of(), queue.now());
+        assertThat(LongStream.range(50, 90).filter(queue.progress()::isFinished))
+                .containsExactly(60L);
+        assertThat(queue.stored().unfinished()).isEqualTo(39);
+    }
+
+    @Test
+    void undoneDeliveryCountsIfItsConsumerAnswersAfterAll() {
+        queue.scanUnordered(1);
+        Acquisition lock = queue.acquire(1);
+        queue.ack(lock, 0, LockAction.UNDO);
+
+        queue.ack(lock, 0, LockAction.REJECT);
+
+        assertThat(queue.failures().deadLetters(9))
+                .extracting(DeadLetter::deliveryCount)
+                .containsExactly(1);
+    }
+
+    @Test
+    void acceptOfAParkedRecordLetsTheNextOneOfItsKeyBeDelivered() {
+        Acquisition lock = expired(LongStream.rangeClosed(1, 100).toArray());
+        queue.partition.limitMemory(0, 1 << 20, queue.now());
+        queue.scan(100);
+        queue.partition.limitMemory(1 << 20, 1 << 20, queue.now());
+
+        assertThat(queue.ack(lock, 99, LockAction.ACCEPT)).isEmpty();
+
+        assertThat(queue.stored().waiting()).isEqualTo(99);
+        SharePartition.Rescan rescan = queue.partition.nextRescan(101, queue.now());
+        queue.partition.onRescanned(rescan, queue.read(rescan), queue.now());
+        assertThat(offsets(queue.acquire(9))).containsExactly(100L);
     }
 
     private Acquisition expired(long... keyHashes) {

@@ -15,12 +15,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Compares a share partition whose memory keeps changing with a plain map of jobs: it delivers a job only if the map
  * allows it, and finds one whenever the map has one. Run more seeds with -Dparking.seeds.
  */
-@Tag("system")
 class ParkingModelTest {
     private static final int LOCK_MS = 30_000;
     private static final int TTL_MS = 400_000;
@@ -49,12 +49,23 @@ class ParkingModelTest {
         return IntStream.range(0, Integer.getInteger("parking.seeds", 16));
     }
 
+    @Tag("system")
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     void deliversExactlyWhatIsDeliverable(int seed) {
+        run(seed, 600);
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(ints = {0, 1, 2, 3})
+    void deliversExactlyWhatIsDeliverableInAShortRun(int seed) {
+        run(seed, 300);
+    }
+
+    private void run(int seed, int steps) {
         random.setSeed(seed);
         int keys = List.of(0, 1, 5, 200).get(seed % 4);
-        for (int step = 0; step < 600; step++) {
+        for (int step = 0; step < steps; step++) {
             switch (random.nextInt(19)) {
                 case 0, 1 -> append(keys);
                 case 2 -> residentBytes = random.nextInt(1 << (10 + random.nextInt(8)));

@@ -2,7 +2,10 @@ package io.flotilla.broker.coordinator.share.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.proto.internal.v1.ShareProgress;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -24,6 +27,24 @@ class RemovalCountsTest {
         assertThat(interruptAndRepeat(partition -> partition.progress().advanceLogStart(END))
                         .getLost())
                 .isEqualTo(5_700);
+    }
+
+    @Test
+    void repeatedScanCountsEachSkippedRecordOnce() {
+        ShareProgress progress = interruptAndRepeat(partition -> {
+            var skipped = new SkippedRecords();
+            List<ScannedRecord> selected = new ArrayList<>();
+            for (long offset = partition.progress().nextOffset();
+                    offset < 2 * SCANNED_END;
+                    offset += SharePages.OFFSETS) {
+                selected.add(new ScannedRecord(offset, 0, 0, 0, 0, 100));
+                skipped.add(offset + 1);
+            }
+            partition.progress().onSkipped(skipped);
+            partition.onScanned(selected, 2 * SCANNED_END, 1, new EventTime(0, 0));
+        });
+
+        assertThat(progress.getSkipped()).isEqualTo(700);
     }
 
     private static ShareProgress interruptAndRepeat(Consumer<SharePartition> removal) {

@@ -3,6 +3,7 @@ package io.flotilla.broker.coordinator.share.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.image.ShareGroupConfig;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +53,39 @@ class ScanSettingsTest {
 
         assertThat(queue.partition.progress().nextOffset()).isEqualTo(6);
         assertThat(queue.partition.progress().isFinished(5)).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "locked, 6",
+        "unreadable, 2001",
+        "lost, 2000",
+        "nothing lost, 0",
+        "touched, 2000",
+        "failed, 6",
+        "lost parked, 1024"
+    })
+    void recordThatWasDeliveredOrCountedIsNotScannedAgain(String event, long next) {
+        queue.after(200);
+        switch (event) {
+            case "failed" -> {
+                queue.failures().setPolicy(FailurePolicy.HOLD);
+                queue.failures().expire(queue.now());
+            }
+            case "locked" -> queue.locks().acquire(5, 1_000, queue.now());
+            case "unreadable" -> queue.scan(List.of(queue.unreadable(2_000)));
+            case "lost" -> queue.progress().onCompacted(1, 2_000);
+            case "nothing lost" -> queue.progress().onCompacted(0, 2_000);
+            case "touched" -> queue.progress().touchScanned();
+            default -> {
+                queue.partition.limitMemory(0, 1 << 20, queue.now());
+                queue.partition.onRescanned(queue.partition.rescanOf(1_000), List.of(), queue.now());
+            }
+        }
+
+        alterAfterFailover("share.ordering", "key");
+
+        assertThat(queue.progress().nextOffset()).isEqualTo(next);
     }
 
     private void alterAfterFailover(String key, String value) {

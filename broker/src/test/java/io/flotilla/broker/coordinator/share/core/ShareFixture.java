@@ -26,19 +26,24 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /** One share partition with its coordinator, the coordinator's log and a clock. */
 final class ShareFixture {
 
     static final String GROUP = "workers";
+    static final String DEAD_LETTERS = "errors.deadletterqueue.topic.name";
     static final TopicId TOPIC = new TopicId(new UUID(1, 1));
     static final PartitionId PARTITION = new PartitionId(TOPIC, 0);
 
     final GroupQuota quota = GroupQuota.of(10, 0, 1 << 20);
     final List<CoordinatorRecord> log = new ArrayList<>();
-    final ShareGroupConfig config;
 
+    /** What {@link #scan(List)} has read, for rescans. */
+    final Map<Long, ScannedRecord> scanned = new TreeMap<>();
+
+    ShareGroupConfig config;
     MetadataImage image = image(1);
     ShareGroups groups = new ShareGroups(quota, "consumers"::equals);
     SharePartition partition;
@@ -46,13 +51,22 @@ final class ShareFixture {
 
     /** @param configs names and values, alternating */
     ShareFixture(String... configs) {
+        config = config(configs);
+        groups.loaded(image);
+        partition = new SharePartition(load(GROUP, 0, 1, 0).value(), config, now());
+    }
+
+    void configure(String... configs) {
+        config = config(configs);
+        partition.configure(config);
+    }
+
+    private static ShareGroupConfig config(String... configs) {
         Map<String, String> overrides = new TreeMap<>();
         for (int i = 0; i < configs.length; i += 2) {
             overrides.put(configs[i], configs[i + 1]);
         }
-        config = ShareGroupConfig.of(overrides);
-        groups.loaded(image);
-        partition = new SharePartition(load(GROUP, 0, 1, 0).value(), config, now());
+        return ShareGroupConfig.of(overrides);
     }
 
     static MetadataImage image(int partitions) {
@@ -64,6 +78,25 @@ final class ShareFixture {
         return MetadataImage.EMPTY
                 .withFeatureLevel(FeatureRange.SHARE_GROUPS)
                 .withTopics(TopicsImage.EMPTY.with(topic));
+    }
+
+    /** Changes the topic in the coordinator's metadata. */
+    void alterTopic(UnaryOperator<TopicImage> change) {
+        image = image.withTopics(
+                TopicsImage.EMPTY.with(change.apply(image.topics().withId(TOPIC).orElseThrow())));
+        log.addAll(groups.topicsChanged(image));
+    }
+
+    RecordLocks locks() {
+        return partition.locks();
+    }
+
+    PartitionProgress progress() {
+        return partition.progress();
+    }
+
+    RecordFailures failures() {
+        return partition.failures();
     }
 
     EventTime now() {
@@ -78,13 +111,27 @@ final class ShareFixture {
     /** Scans one batch, with a record for each key hash. */
     void scan(long... keyHashes) {
         long base = partition.progress().nextOffset();
-        partition.onScanned(
-                IntStream.range(0, keyHashes.length)
-                        .mapToObj(i -> new ScannedRecord(base + i, base, nowMs, 0, keyHashes[i], 100))
-                        .toList(),
-                base + keyHashes.length,
-                1,
-                now());
+        scan(IntStream.range(0, keyHashes.length)
+                .mapToObj(i -> new ScannedRecord(base + i, base, nowMs, 0, keyHashes[i], 100))
+                .toList());
+    }
+
+    void scan(List<ScannedRecord> records) {
+        records.forEach(record -> scanned.put(record.offset(), record));
+        partition.onScanned(records, records.getLast().offset() + 1, 1, now());
+    }
+
+    /** A batch of one record of 100 bytes, appended now. */
+    ScannedRecord record(long offset, long delayMs, long keyHash) {
+        return new ScannedRecord(offset, offset, nowMs, delayMs == 0 ? 0 : nowMs + delayMs, keyHash, 100);
+    }
+
+    ScannedRecord unreadable(long offset) {
+        return new ScannedRecord(offset, offset, nowMs, 0, 0, 100, "unknown schema");
+    }
+
+    List<ScannedRecord> read(SharePartition.Rescan rescan) {
+        return rescan.offsets().stream().map(scanned::get).toList();
     }
 
     void scanUnordered(int count) {
@@ -106,10 +153,24 @@ final class ShareFixture {
     }
 
     Optional<ErrorCode> ack(Acquisition lock, long offset, LockAction action) {
-        return partition
-                .locks()
-                .acknowledge(new LockAck(offset, lock.lockId(), action), now())
-                .map(FlotillaError::code);
+        return ack(new LockAck(offset, lock.lockId(), action));
+    }
+
+    Optional<ErrorCode> ack(LockAck ack) {
+        return locks().acknowledge(ack, now()).map(FlotillaError::code);
+    }
+
+    /** Asserts that the next record becomes available after exactly this time, and locks it. */
+    Acquisition.Delivery nextDeliveryAfter(long ms) {
+        if (ms > 0) {
+            assertThat(locks().nextDeadlineMs()).isEqualTo(nowMs + ms);
+            after(ms - 1);
+            assertThat(acquire(1).records()).isEmpty();
+            after(1);
+        }
+        List<Acquisition.Delivery> delivered = acquire(1).records();
+        assertThat(delivered).hasSize(1);
+        return delivered.getFirst();
     }
 
     ShareDecision<LoadedShareState> load(String group, int number, int leaderEpoch, long initialOffset) {
@@ -132,6 +193,12 @@ final class ShareFixture {
                 .progress()
                 .takeWrites()
                 .forEach(write -> assertThat(write(write).error()).isNull());
+    }
+
+    /** Commits, and returns what the coordinator then reports. */
+    SharePartitionSummary stored() {
+        commit();
+        return groups.describe(GROUP, now()).value().partitions().getFirst();
     }
 
     <R> ShareDecision<R> append(ShareDecision<R> decision) {

@@ -114,6 +114,46 @@ class ShareMembersTest {
         assertThat(groups.contains(GROUP)).isFalse();
     }
 
+    @Test
+    void heartbeatExtendsTheSessionKeepsTheRackAndTakesNoMoreQuota() {
+        var join = new ShareHeartbeat("a", 0, "rack", JOBS, "client", "host");
+        int epoch = groups.heartbeat(GROUP, join, mayDescribe, SESSION_MS, new EventTime(0, 0))
+                .value()
+                .epoch();
+        long used = quota.memberBytes().used();
+        nowNanos++;
+
+        heartbeat("a", epoch, null);
+        groups.tick(new EventTime(TimeUnit.MILLISECONDS.toNanos(SESSION_MS), 0));
+
+        assertThat(groups.describeMembers(GROUP).value().members())
+                .extracting(ShareMember::rack)
+                .containsExactly("rack");
+        assertThat(quota.memberBytes().used()).isEqualTo(used).isPositive();
+    }
+
+    @Test
+    void memberThatKeepsMissingResponsesMayUseItsPreviousEpochOrRejoin() {
+        int epoch = heartbeat("a", 0, JOBS).value().epoch();
+        groups.topicsChanged(ShareFixture.image(3));
+
+        for (int sent : new int[] {epoch, epoch, epoch, 0}) {
+            assertThat(heartbeat("a", sent, JOBS).value().epoch()).isGreaterThan(epoch);
+        }
+    }
+
+    @Test
+    void groupQuotaLimitsOnlyNewGroupsWhoseEpochsStartAgain() {
+        int first = heartbeat("a", 0, JOBS).value().epoch();
+        quota.groups().add(QuotaUsage.NO_OWNER, quota.groups().limit());
+        assertThat(heartbeat("a", ShareHeartbeat.LEAVE, null).error()).isNull();
+        groups.delete(GROUP);
+
+        assertThat(heartbeat("a", 0, JOBS).error().code()).isEqualTo(ErrorCode.POLICY_VIOLATION);
+        quota.groups().add(QuotaUsage.NO_OWNER, -1);
+        assertThat(heartbeat("a", 0, JOBS).value().epoch()).isEqualTo(first);
+    }
+
     private ShareGroups load() {
         var loaded = new ShareGroups(quota, group -> false);
         log.forEach(loaded::replay);

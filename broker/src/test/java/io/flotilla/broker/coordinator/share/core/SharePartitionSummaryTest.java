@@ -15,7 +15,10 @@ import io.flotilla.proto.internal.v1.ShareState;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SharePartitionSummaryTest {
     private static final PartitionId ID = new PartitionId(new TopicId(new UUID(1, 1)), 0);
@@ -52,6 +55,19 @@ class SharePartitionSummaryTest {
         assertThat(summarize(run(98, 5, SHARE_STATE_AVAILABLE, 0, 0), run(200, 5, SHARE_STATE_AVAILABLE, 0, 0))
                         .unfinished())
                 .isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 100", "5, 95", "50, 50", "99, 1", "100, 0"})
+    void parkedRecordsWithEvenlySpreadDelaysAreCountedExactly(long passedMs, int waiting) {
+        var queue = new ShareFixture();
+        queue.partition.limitMemory(0, 1 << 20, queue.now());
+        var delayed = LongStream.rangeClosed(0, 100).mapToObj(offset -> queue.record(offset, offset, 0));
+        queue.partition.onScannedAhead(delayed.toList(), 101, 1, queue.now());
+
+        queue.after(passedMs);
+
+        assertThat(queue.stored().waiting()).isEqualTo(waiting);
     }
 
     private static SharePartitionSummary summarize(ShareRun... runs) {

@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.share.core;
 
+import static io.flotilla.broker.coordinator.share.core.ShareFixture.DEAD_LETTERS;
 import static io.flotilla.broker.coordinator.share.core.ShareFixture.offsets;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,14 +8,17 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.internal.v1.ShareProgress;
 import io.flotilla.proto.internal.v1.WriteShareState;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SharePartitionTest {
-
-    private static final String DEAD_LETTERS = "errors.deadletterqueue.topic.name";
 
     @Test
     void recordThatIsRenewedForEverHoldsUpNoOther() {
@@ -334,6 +338,7 @@ class SharePartitionTest {
         queue.write(writes.get(0));
 
         queue.failOver();
+        assertThat(queue.progress().nextOffset()).isEqualTo((long) writes.get(0).getPagesCount() * SharePages.OFFSETS);
         queue.partition.onScanned(sparse, 700L * SharePages.OFFSETS, 1, queue.now());
 
         assertThat(writes).hasSize(2);
@@ -394,5 +399,51 @@ class SharePartitionTest {
 
         assertThat(queue.partition.scanLimit()).isZero();
         assertThat(queue.partition.heapBytes()).isLessThan(1 << 20);
+    }
+
+    /** Hashes are stored. The values are test vectors of FNV-1a. */
+    @ParameterizedTest
+    @CsvSource({"'', cbf29ce484222325", "foobar, 85944171f73967e8"})
+    void keyHashNeverChanges(String key, String hash) {
+        assertThat(ScannedRecord.hash(StandardCharsets.UTF_8.encode(key))).isEqualTo(Long.parseUnsignedLong(hash, 16));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, false", "1, true"})
+    void parkedBackOffEndsIfItIsMoreThanADayAhead(long excessMs, boolean ends) {
+        var queue = new ShareFixture("share.retry.backoff.ms", "100");
+        long aheadMs = 2L * ShareGroupConfig.LOCK_MS_MAX - 100 + excessMs;
+        queue.after(aheadMs);
+        queue.scanUnordered(100);
+        Acquisition lock = queue.acquire(100);
+        offsets(lock).forEach(offset -> queue.ack(lock, offset, LockAction.RELEASE));
+        queue.partition.limitMemory(0, 1 << 20, queue.now());
+        queue.partition.limitMemory(1 << 20, 1 << 20, queue.now());
+
+        queue.after(-aheadMs);
+        Optional.ofNullable(queue.partition.nextRescan(100, queue.now()))
+                .ifPresent(rescan -> queue.partition.onRescanned(rescan, List.of(), queue.now()));
+
+        assertThat(queue.acquire(100).records()).hasSize(ends ? 100 : 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"none", "key"})
+    void scansStayWithinTheMemoryLimitAndWithinWhatTheyReserve(String ordering) {
+        var queue = new ShareFixture("share.ordering", ordering);
+        queue.partition.limitMemory(40_000, 0, queue.now());
+
+        for (int limit = queue.partition.scanLimit(); limit > 0; limit = queue.partition.scanLimit()) {
+            long before = queue.partition.heapBytes();
+            queue.scan(LongStream.range(0, limit)
+                    .map(i -> ordering.equals("key") ? 1 + before + i : 0)
+                    .toArray());
+            assertThat(queue.partition.heapBytes() - before).isBetween(1L, queue.partition.scanBytes(limit, limit));
+            queue.acquire(limit);
+        }
+
+        assertThat(queue.partition.heapBytes())
+                .isEqualTo(queue.partition.limitBytesInUse())
+                .isBetween(39_000L, 40_000L);
     }
 }

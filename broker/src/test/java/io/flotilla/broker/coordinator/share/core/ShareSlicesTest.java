@@ -5,9 +5,12 @@ import static io.flotilla.broker.coordinator.share.core.ShareFixture.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
 import io.flotilla.broker.coordinator.group.core.GroupQuota;
 import io.flotilla.model.coordinator.CoordinatorRecord;
+import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicMirror;
@@ -24,6 +27,8 @@ import java.util.OptionalLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.pcollections.TreePMap;
 
 class ShareSlicesTest {
@@ -37,7 +42,8 @@ class ShareSlicesTest {
 
     private final ShareFixture source = new ShareFixture();
     private final List<CoordinatorRecord> log = new ArrayList<>();
-    private final ShareGroups standby = replay(log);
+    private final GroupQuota quota = GroupQuota.of(10, 0, 64 << 20);
+    private final ShareGroups standby = replay(log, quota);
 
     @Test
     void manyDelayedJobsTakeSeveralSlicesAndAChangeRewritesOnePage() {
@@ -59,12 +65,23 @@ class ShareSlicesTest {
     void interruptedCopyFinishesNoJob() {
         delay(60);
         assertThat(copy(Long.MAX_VALUE)).isGreaterThan(1);
+        assertNoPrefixOfATruncationFinishesAJob();
+    }
+
+    @Test
+    void interruptedCopyOfOneSliceFinishesNoJob() {
+        delay(3);
+        copy(Long.MAX_VALUE);
+        assertNoPrefixOfATruncationFinishesAJob();
+    }
+
+    private void assertNoPrefixOfATruncationFinishesAJob() {
         source.partition.progress().truncateTo(10);
         source.commit();
         copy(Long.MAX_VALUE);
 
         for (int written = 3; written <= log.size(); written++) {
-            SharePartitionSummary state = summary(replay(log.subList(0, written)));
+            SharePartitionSummary state = summary(replay(log.subList(0, written), GroupQuota.unlimited()));
             assertThat(state.nextOffset()).as("after %d records", written).isEqualTo(state.unfinished());
         }
     }
@@ -129,6 +146,91 @@ class ShareSlicesTest {
         assertThat(standby.importState(GROUP, request.build()).error().code()).isEqualTo(ErrorCode.INVALID_REQUEST);
     }
 
+    /** The source has scanned up to offset 3,000, and the standby has copied up to 2,048. */
+    @ParameterizedTest
+    @CsvSource({
+        "from { offset: 2048 } pages { number: 2 },",
+        "from { offset: 3072 }, FENCED_STATE_EPOCH",
+        "from { offset: 1024 } head { base_epoch: 9 }, FENCED_STATE_EPOCH",
+        "from { offset: 1 }, INVALID_REQUEST",
+        "end_offset: 0, INVALID_REQUEST",
+        "end_offset: 1025, INVALID_REQUEST",
+        "head { progress { next_offset: -1 } }, INVALID_REQUEST",
+        "from { offset: 1024 } pages { number: 0 }, INVALID_REQUEST",
+        "end_offset: 1024 pages { number: 1 }, INVALID_REQUEST"
+    })
+    void sliceMustContinueTheCopyAndHoldOnlyItsOwnPages(String change, ErrorCode error) throws Exception {
+        delay(3);
+        copy(2_048);
+        ImportShareState.Builder request = request(0, 3_000).toBuilder();
+        TextFormat.merge(change, request.getSliceBuilder().clearPages());
+
+        assertThat(importError(request)).isEqualTo(error);
+    }
+
+    @Test
+    void copyNeedsItsFeatureLevelAndQuotaOnlyToGrow() {
+        delay(1);
+        copy(2_000);
+        quota.offsetBytes().add(QuotaUsage.NO_OWNER, quota.offsetBytes().limit());
+        copy(2_000);
+        delay(1);
+
+        assertThat(importError(request(0, 2_000).toBuilder())).isEqualTo(ErrorCode.POLICY_VIOLATION);
+        assertThat(standby.importState("", request(0, 0)).error().code()).isEqualTo(ErrorCode.INVALID_GROUP_ID);
+        standby.topicsChanged(MIRRORED.withFeatureLevel(FeatureRange.MIRRORED_SHARE_STATE - 1));
+        assertThat(standby.importState(GROUP, request(0, 0)).error().message()).contains("feature level");
+    }
+
+    @Test
+    void redrivePositionsAndDeletionsAreFollowed() {
+        copy(0);
+        var redriven = ShareGroups.position(PARTITION, 5);
+        ImportShareState.Builder deletion = request(0, 0).toBuilder();
+        deletion.getSliceBuilder().clearHead();
+
+        assertThat(importError(ImportShareState.newBuilder().setRedriven(redriven)))
+                .isNull();
+        assertThat(importError(deletion)).isNull();
+
+        var state = standby.exportState(GROUP, ExportShareState.getDefaultInstance())
+                .value();
+        assertThat(state.getRedrivenList()).containsExactly(redriven);
+        assertThat(state.getSlicesList()).isEmpty();
+    }
+
+    @Test
+    void promotedCopyKeepsTheDeadlineOfALockButNotItsReceipt() {
+        source.scanUnordered(1);
+        Acquisition lock = source.acquire(1);
+        source.commit();
+        copy(1);
+        standby.topicsChanged(PROMOTED);
+
+        source.groups = standby;
+        source.partition = new SharePartition(source.load(GROUP, 0, 2, 0).value(), source.config, source.now());
+
+        assertThat(source.ack(lock, 0, LockAction.ACCEPT)).contains(ErrorCode.INVALID_RECORD_STATE);
+        assertThat(source.nextDeliveryAfter(30_000).deliveryCount()).isEqualTo(2);
+    }
+
+    @Test
+    void jobsOfAPageThatTheSourceHasFinishedAreFinished() {
+        delay(3);
+        copy(1_024);
+
+        source.progress().purge(1_024, 1);
+        source.commit();
+        copy(3_000);
+
+        assertThat(summary(standby).startOffset()).isEqualTo(1_024);
+    }
+
+    private ErrorCode importError(ImportShareState.Builder request) {
+        FlotillaError error = standby.importState(GROUP, request.build()).error();
+        return error == null ? null : error.code();
+    }
+
     private void assertFenced(ImportShareState request) {
         assertThat(standby.importState(GROUP, request).error().code()).isEqualTo(ErrorCode.FENCED_STATE_EPOCH);
     }
@@ -191,8 +293,8 @@ class ShareSlicesTest {
         return groups.describe(GROUP, source.now()).value().partitions().get(0);
     }
 
-    private static ShareGroups replay(List<CoordinatorRecord> records) {
-        var groups = new ShareGroups(GroupQuota.of(10, 0, 64 << 20), group -> false);
+    private static ShareGroups replay(List<CoordinatorRecord> records, GroupQuota quota) {
+        var groups = new ShareGroups(quota, group -> false);
         records.forEach(groups::replay);
         groups.loaded(MIRRORED);
         return groups;
