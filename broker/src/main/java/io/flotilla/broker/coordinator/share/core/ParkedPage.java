@@ -49,9 +49,11 @@ record ParkedPage(long number, ParkedRecords stored) {
 
     boolean isWellFormed() {
         try {
+            List<Long> packed = unpack().stream().map(record -> record.offset).toList();
             return stored.getIndexes().size() <= SharePages.OFFSETS / Byte.SIZE
+                    && count() > 0
                     && stored.getKeyHashesCount() == stored.getKeyIndexesCount()
-                    && unpack().stream().allMatch(record -> contains(record.offset));
+                    && packed.stream().filter(this::contains).distinct().count() == packed.size();
         } catch (IllegalArgumentException e) {
             return false;
         }

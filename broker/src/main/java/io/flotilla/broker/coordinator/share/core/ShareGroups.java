@@ -501,8 +501,7 @@ public final class ShareGroups {
                         .filter(page -> !SharePages.isWellFormed(page))
                         .findFirst()
                         .map(page -> FlotillaError.notApplied(
-                                ErrorCode.INVALID_REQUEST,
-                                "page " + page.getNumber() + " lists other offsets than its own")));
+                                ErrorCode.INVALID_REQUEST, "page " + page.getNumber() + " is malformed")));
         if (error.isPresent()) {
             return reject(error.get());
         } else if (!state.hasShare()) {

@@ -27,19 +27,24 @@ public final class SharePages {
         return bytes;
     }
 
-    /** Whether the page can be decoded, and lists only its own offsets. */
+    /** Whether the page can be decoded, and lists only its own offsets, each of them once. */
     static boolean isWellFormed(SharePage page) {
         long base = page.getNumber() * OFFSETS;
+        ParkedPage parked = ParkedPage.of(page);
+        long inRuns = page.getRunsList().stream().mapToLong(ShareRun::getCount).sum();
         return page.getNumber() >= 0
                 && base / OFFSETS == page.getNumber()
-                && ParkedPage.of(page).isWellFormed()
+                && (!page.hasParked() || parked.isWellFormed())
                 && page.getRunsList().stream()
                         .allMatch(run -> run.getCount() > 0
+                                && run.getState() != ShareState.SHARE_STATE_UNSPECIFIED
                                 && run.getState() != ShareState.UNRECOGNIZED
                                 && run.getCause() != DeadLetterCause.UNRECOGNIZED
                                 && run.getFirstOffset() >= base
                                 && run.getFirstOffset() - base <= OFFSETS - run.getCount()
-                                && (run.getKeyHashesCount() == 0 || run.getKeyHashesCount() == run.getCount()));
+                                && (run.getKeyHashesCount() == 0 || run.getKeyHashesCount() == run.getCount()))
+                && FinishedOffsetsReader.unfinished(page, base, Long.MAX_VALUE).cardinality()
+                        == parked.count() + inRuns;
     }
 
     static SharePage encode(long number, UnfinishedRecords records) {

@@ -184,6 +184,7 @@ final class ShareFixture {
     }
 
     ShareDecision<WrittenShareState> write(WriteShareState.Builder write) {
+        assertThat(write.getPagesList()).as("as mirrors and restores require").allMatch(SharePages::isWellFormed);
         return append(groups.write(
                 GROUP, write.setPartition(ShareGroups.message(PARTITION)).build()));
     }
