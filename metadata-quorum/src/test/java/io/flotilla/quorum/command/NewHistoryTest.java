@@ -2,6 +2,8 @@ package io.flotilla.quorum.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
+import io.flotilla.model.delta.Replay;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
@@ -13,9 +15,11 @@ import io.flotilla.quorum.command.decision.Decision;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -54,6 +58,39 @@ class NewHistoryTest {
 
         assertThat(first == second).isEqualTo(shared);
         assertThat(List.of(first, second)).allMatch(id -> id >> 30 == 5, "is from 2^32 + 2^30 to 2^32 + 2^31");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"15, 1", "16, 2"})
+    void twoClustersShareProducerIdsOnlyBelowLevel16(int level, int distinctIds) {
+        TestCluster at = TestCluster.atLevel(level, 1);
+
+        assertThat(Stream.of("h2", "h3")
+                        .map(history -> Replay.one(at.image(), new ClusterIdSet("c1", history)))
+                        .map(image -> (Decision.Accepted) AllocateProducerIds.decide(image, allocation(at)))
+                        .map(decision -> decision.response()
+                                .get()
+                                .getAllocateProducerIds()
+                                .getFirstProducerId())
+                        .distinct())
+                .hasSize(distinctIds);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"7, 0", "8, 1048576"})
+    void addedPartitionPassesTheEpochsOfOneThatTheRecoveryDropped(int level, int epoch) {
+        TestCluster at = TestCluster.atLevel(level, 1);
+        at.topic("orders", Map.of(), 1);
+
+        MetadataImage grown = Operations.applied(NewHistory.of(at.image(), "h2"), Operations.partitions("orders", 2));
+
+        assertThat(grown.topics()
+                        .named("orders")
+                        .orElseThrow()
+                        .partitions()
+                        .get(1)
+                        .leaderEpoch())
+                .isEqualTo(epoch);
     }
 
     /** Each restart gives the broker another incarnation id. */
@@ -122,5 +159,28 @@ class NewHistoryTest {
                         .image())
                 .usingRecursiveComparison()
                 .isEqualTo(after);
+    }
+
+    @Test
+    void theListenerGetsTheImageOfASnapshotAndOfANewHistory() throws IOException {
+        List<String> histories = new ArrayList<>();
+        var voter = new ControllerState(new DeltaListener() {
+            @Override
+            public void applied(AppliedDelta applied) {
+                throw new AssertionError("nothing is applied here");
+            }
+
+            @Override
+            public void loaded(MetadataImage image) {
+                histories.add(image.historyId());
+            }
+        });
+        var stored = new ByteArrayOutputStream();
+        ControllerState.capture(cluster.image()).writeTo(stored);
+
+        voter.load(new ByteArrayInputStream(stored.toByteArray()));
+        voter.beginHistory("h2");
+
+        assertThat(histories).containsExactly("h1", "h2");
     }
 }

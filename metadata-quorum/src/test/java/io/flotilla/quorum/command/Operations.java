@@ -3,6 +3,7 @@ package io.flotilla.quorum.command;
 import static io.flotilla.model.security.AclOperation.READ;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.security.ResourcePattern;
@@ -30,7 +31,9 @@ import io.flotilla.proto.v1.RebalanceRequest;
 import io.flotilla.proto.v1.TopicPartitions;
 import io.flotilla.proto.v1.UnregisterBrokerRequest;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
+import io.flotilla.quorum.command.decision.Decision;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 
 /** Builds and runs administrative operations. */
@@ -42,6 +45,12 @@ public final class Operations {
         CommandResult result = cluster.accepted(command(operation));
         assertThat(result.getAdminister().getRevision()).isEqualTo(result.getRevision());
         return result.getAdminister();
+    }
+
+    /** The image after an operation that must change it, for images that no {@link TestCluster} has. */
+    public static MetadataImage applied(MetadataImage image, AdministrativeOperation.Builder operation) {
+        Decision decision = Decisions.decide(image, command(operation).build(), TestCluster.TERM);
+        return Objects.requireNonNull(((Decision.Accepted) decision).next());
     }
 
     public static Command.Builder command(AdministrativeOperation.Builder operation) {

@@ -14,10 +14,13 @@ import io.flotilla.proto.v1.NewPartitions;
 import io.flotilla.proto.v1.PartitionReassignment;
 import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
+import io.flotilla.quorum.command.decision.Draft;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Dynamic configs and partition creation. */
 class AlterConfigsAndPartitionsTest {
@@ -64,6 +67,21 @@ class AlterConfigsAndPartitionsTest {
 
         assertThat(rejection(mixed).getReason()).isEqualTo("INVALID_CONFIG");
         assertThat(cluster.image().revision()).isEqualTo(revision);
+    }
+
+    @Test
+    void repeatedKeyAndUnknownTopicAreRejected() {
+        AdministrativeOperation.Builder twice = Operations.topicConfig("orders", "retention.ms", "-1");
+        twice.getAlterConfigsBuilder()
+                .getAlterationsBuilder(0)
+                .addChangesBuilder()
+                .setKey("retention.ms")
+                .setValue("1");
+
+        assertThat(rejection(twice).getReason()).isEqualTo("INVALID_REQUEST");
+        assertThat(rejection(Operations.topicConfig("nowhere", "retention.ms", "1"))
+                        .getReason())
+                .isEqualTo("UNKNOWN_TOPIC_OR_PARTITION");
     }
 
     @Test
@@ -115,6 +133,15 @@ class AlterConfigsAndPartitionsTest {
         assertThat(rejection(Operations.brokerConfig(9, "cordoned.log.dirs", "*"))
                         .getReason())
                 .isEqualTo("BROKER_ID_NOT_REGISTERED");
+        assertThat(rejection(Operations.brokerConfig(0, "cordoned.log.dirs", "*"))
+                        .getReason())
+                .isEqualTo("BROKER_ID_NOT_REGISTERED");
+        var named = Operations.brokerConfig(1, "num.partitions", "3");
+        named.getAlterConfigsBuilder()
+                .getAlterationsBuilder(0)
+                .getResourceBuilder()
+                .setName("one");
+        assertThat(rejection(named).getReason()).isEqualTo("INVALID_REQUEST");
         assertThat(cluster.image().brokerConfigs().byBroker()).containsOnlyKeys(BrokerConfigsImage.MARKS);
     }
 
@@ -215,12 +242,54 @@ class AlterConfigsAndPartitionsTest {
         assertThat(topic().partitions()).hasSize(1);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"1", "0,1", "1,1", "1,3"})
+    void assignmentsNameEachNewPartitionOnce(String numbers) {
+        var growth = Operations.partitions("orders", 3);
+        for (String number : numbers.split(",", -1)) {
+            growth.getCreatePartitionsBuilder()
+                    .getTopicsBuilder(0)
+                    .addAssignmentsBuilder()
+                    .setPartition(Integer.parseInt(number))
+                    .addAllBrokerIds(List.of(1, 2, 3));
+        }
+
+        assertThat(grow(growth).getError().getMessage()).contains("must name the partitions 1 to 2");
+    }
+
     @Test
     void partitionsCannotBeAddedDuringAReassignment() {
         Operations.reassigned(cluster, "orders", 1, 2, 4);
 
         assertThat(grow(Operations.partitions("orders", 2)).getError().getReason())
                 .isEqualTo("REASSIGNMENT_IN_PROGRESS");
+    }
+
+    @Test
+    void oneRequestAddsAtMostTwentyThousandPartitions() {
+        var two = NewPartitions.newBuilder().setTopic("orders").setCount(3).build();
+        var limit = new PartitionLimit(cluster.image());
+
+        assertThat(CreatePartitions.add(new Draft(cluster.image()), two, limit, 19_998, 0))
+                .isEmpty();
+        assertThat(CreatePartitions.add(new Draft(cluster.image()), two, limit, 19_999, 0))
+                .isPresent();
+    }
+
+    /** A client waits until its broker has the revision of the response. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void responseNamesARevisionThatExists(boolean validateOnly) {
+        var growth = Operations.partitions("orders", 2);
+        growth.getCreatePartitionsBuilder().setValidateOnly(validateOnly);
+        var change = Operations.topicConfig("orders", "retention.ms", "5");
+        change.getAlterConfigsBuilder().setValidateOnly(validateOnly);
+
+        assertThat(Operations.run(cluster, growth).getCreatePartitions().getRevision())
+                .isEqualTo(cluster.image().revision());
+        assertThat(Operations.run(cluster, change).getAlterConfigs().getRevision())
+                .isEqualTo(cluster.image().revision());
+        assertThat(topic().partitions()).hasSize(validateOnly ? 1 : 2);
     }
 
     @Test
@@ -233,14 +302,14 @@ class AlterConfigsAndPartitionsTest {
                 .isEqualTo("POLICY_VIOLATION");
     }
 
-    /** Adds partitions from index 1 with these replicas. */
+    /** Adds partitions from index 1 with these replicas, and lists the last one first. */
     @SafeVarargs
     private static AdministrativeOperation.Builder assigned(List<Integer>... replicas) {
         AdministrativeOperation.Builder operation = Operations.partitions("orders", 1 + replicas.length);
         NewPartitions.Builder requested = operation.getCreatePartitionsBuilder().getTopicsBuilder(0);
         for (int i = 0; i < replicas.length; i++) {
             requested.addAssignments(
-                    AddedPartition.newBuilder().setPartition(1 + i).addAllBrokerIds(replicas[i]));
+                    0, AddedPartition.newBuilder().setPartition(1 + i).addAllBrokerIds(replicas[i]));
         }
         return operation;
     }

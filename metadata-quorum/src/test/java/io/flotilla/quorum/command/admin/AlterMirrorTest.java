@@ -25,11 +25,13 @@ import io.flotilla.quorum.command.MirrorOperations;
 import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
 import io.flotilla.quorum.command.decision.Draft;
+import java.util.Collections;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class AlterMirrorTest {
@@ -133,6 +135,13 @@ class AlterMirrorTest {
                 OLD.sync(IntStream.rangeClosed(0, MirrorRules.SYNCED_TOPICS_MAX)
                         .mapToObj(i -> source("t" + i, 1))
                         .toArray(SourceTopic.Builder[]::new)));
+        cluster.refused(ErrorCode.INVALID_REQUEST, over(MirrorRules.SYNCED_TOPICS_MAX, OLD.missedTombstones(orders)));
+        cluster.refused(ErrorCode.INVALID_REQUEST, over(MirrorRules.SYNCED_TOPICS_MAX, OLD.follow(orders, 0)));
+        cluster.refused(
+                ErrorCode.INVALID_REQUEST, over(MirrorRules.PROMOTED_TOPICS_MAX, OLD.promote(orders, 0, false)));
+        cluster.refused(
+                ErrorCode.INVALID_REQUEST,
+                new MirrorOperations("new", "c".repeat(MirrorRules.SETTING_LENGTH_MAX + 1)).create());
         for (int i = 1; i < MirrorRules.MIRRORS_MAX; i++) {
             run(new MirrorOperations("m" + i, "kafka").create());
         }
@@ -218,6 +227,11 @@ class AlterMirrorTest {
                 .containsExactly("topic orders", "topic large");
         assertThat(topic("orders").partitions()).hasSize(4);
         assertThat(cluster.image().topics().byName()).containsOnlyKeys("orders", "small");
+        assertThat(unchanged(OLD.sync(source("small", 3))).getFindingsList())
+                .singleElement()
+                .matches(
+                        finding -> finding.getBlocking() && finding.getProblem().contains("max.partitions=6"));
+        cluster.refused(ErrorCode.INVALID_REQUEST, OLD.sync(source("small", 2), source("small", 2)));
     }
 
     @Test
@@ -312,6 +326,7 @@ class AlterMirrorTest {
         cluster.refused(ErrorCode.POLICY_VIOLATION, OLD.promote(orders, 7, true));
         run(OLD.stop(orders, "truncated", 0));
         cluster.refused(ErrorCode.POLICY_VIOLATION, OLD.promote(orders, 7, false));
+        cluster.refused(ErrorCode.POLICY_VIOLATION, OLD.promote(orders, 0, false));
 
         run(OLD.promote(orders, -1, false));
 
@@ -346,6 +361,20 @@ class AlterMirrorTest {
         run(cluster.config(orders, "retention.ms", "5"));
         Operations.run(cluster, Operations.partitions("orders", 3));
         assertThat(topic("orders").partitions()).hasSize(3);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"16, INVALID_CONFIG", "17, POLICY_VIOLATION"})
+    void aNewerKeyIsCopiedFromItsFeatureLevel(int level, ErrorCode refusal) {
+        String key = "max.decompressed.message.bytes";
+        TestCluster at = TestCluster.atLevel(level, 3);
+        at.accepted(OLD.create());
+        at.accepted(OLD.sync(source("logs", 1)));
+        at.accepted(OLD.sync(source("logs", 1, Map.of(key, "7"))));
+        TopicImage logs = at.image().topics().named("logs").orElseThrow();
+
+        assertThat(logs.configs().containsKey(key)).isEqualTo(level == 17);
+        at.refused(refusal, at.config(logs.id(), key, "8"));
     }
 
     @Test
@@ -415,6 +444,7 @@ class AlterMirrorTest {
                         .addTopics(source("logs", 1))
                         .build()))
                 .singleElement()
+                .matches(finding -> finding.getResource().equals("topic logs"))
                 .matches(finding -> finding.getProblem().contains("limit of 10000"));
     }
 
@@ -445,6 +475,30 @@ class AlterMirrorTest {
         old.accepted(OLD.alter(settings().setTopics("other")));
         assertThat(old.image().mirrors().get("old"))
                 .matches(mirror -> mirror.promoted() && mirror.deletedTopics().isEmpty());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"15, false", "16, true"})
+    void historyAndPromotedEpochsStartAtFeatureLevelSixteen(int level, boolean started) {
+        TestCluster at = TestCluster.atLevel(level, 3);
+        at.accepted(OLD.create());
+        at.accepted(OLD.sync(source("logs", 1)).setNowMs(7));
+        TopicImage logs = at.image().topics().named("logs").orElseThrow();
+
+        at.accepted(OLD.promote(logs.id(), 0, true));
+
+        assertThat(logs.mirror().orElseThrow().createdMs()).isEqualTo(started ? 7 : 0);
+        assertThat(at.partition(logs.id()).leaderEpoch()).isEqualTo(started ? LeaderEpochs.PROMOTED : 1);
+        assertThat(at.run(OLD.missedTombstones(logs.id())).hasError()).isEqualTo(!started);
+        at.accepted(deletion("logs"));
+        assertThat(at.image().mirrors().get("old").deletedTopics().contains("logs"))
+                .isEqualTo(started);
+    }
+
+    /** Repeats the one item of the command until it has one more than the limit. */
+    private static Command.Builder over(int limit, Command.Builder command) {
+        Collections.nCopies(limit, command.build()).forEach(command::mergeFrom);
+        return command;
     }
 
     private static Command.Builder deletion(String topic) {

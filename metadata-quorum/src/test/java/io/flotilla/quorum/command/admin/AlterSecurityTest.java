@@ -2,9 +2,11 @@ package io.flotilla.quorum.command.admin;
 
 import static io.flotilla.model.security.AclOperation.READ;
 import static io.flotilla.model.security.QuotaKey.Type.MAX_CONNECTIONS;
+import static io.flotilla.model.security.ScramMechanism.SCRAM_SHA_256;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.Acl;
@@ -13,6 +15,7 @@ import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.security.ResourcePattern;
+import io.flotilla.model.security.ScramUser;
 import io.flotilla.model.security.SecurityImage;
 import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
@@ -26,7 +29,10 @@ import io.flotilla.quorum.command.decision.Draft;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** ACL, credential and quota changes are atomic, idempotent and bounded. */
 class AlterSecurityTest {
@@ -46,6 +52,48 @@ class AlterSecurityTest {
         assertThat(current.image().security().acls().stream().map(SecurityMessages::toMessage))
                 .containsExactly(acls.get(0), acls.get(1));
         assertThat(current.image().security().copiedAcls()).isEmpty();
+    }
+
+    /** A client that does not know a resource type must not delete its ACLs with a filter for any type. */
+    @ParameterizedTest
+    @CsvSource({
+        "12, , false, false, TOPIC TRANSACTIONAL_ID",
+        "12, , true, false, TOPIC",
+        "12, , true, true, TOPIC KEY",
+        "12, KEY, true, false, KEY",
+        "12, TRANSACTIONAL_ID, true, true, TRANSACTIONAL_ID",
+        "10, , true, false, TOPIC",
+        "9, , true, false, TOPIC TRANSACTIONAL_ID"
+    })
+    void filterDeletesOnlyTheResourceTypesThatItsSenderKnows(
+            int level, Resource.@Nullable Type type, boolean keepTransactionalIds, boolean deleteKeys, String deleted) {
+        TestCluster at = TestCluster.atLevel(level, 1);
+        for (var each : List.of(Resource.Type.TOPIC, Resource.Type.TRANSACTIONAL_ID, Resource.Type.KEY)) {
+            var acl = new Acl(new ResourcePattern(each, false, "a"), "User:a", "*", READ, true);
+            var create = SecurityOperation.newBuilder().addCreateAcls(SecurityMessages.toMessage(acl));
+            assertThat(at.run(command(create)).hasError())
+                    .isEqualTo(each == Resource.Type.KEY && level < FeatureRange.KV);
+        }
+        var filter = new AclFilter(
+                Optional.ofNullable(type), AclFilter.PatternType.ANY, "", "", "", Optional.empty(), Optional.empty());
+
+        var result = at.accepted(command(SecurityOperation.newBuilder()
+                .addDeleteFilters(SecurityMessages.toMessage(filter))
+                .setKeepTransactionalIdAcls(keepTransactionalIds)
+                .setDeleteKeyAcls(deleteKeys)));
+
+        assertThat(result.getAdminister().getAlterSecurity().getDeletedAclsList())
+                .map(acl -> SecurityMessages.acl(acl).pattern().type().name())
+                .containsExactlyInAnyOrder(deleted.split(" "));
+    }
+
+    @Test
+    void credentialIsStoredAndDeleted() {
+        cluster.accepted(command(credential("alice", true)));
+        assertThat(cluster.image().security().credentials()).containsOnlyKeys(new ScramUser("alice", SCRAM_SHA_256));
+
+        cluster.accepted(command(credential("alice", false)));
+        assertThat(cluster.image().security().credentials()).isEmpty();
     }
 
     @Test
@@ -140,9 +188,29 @@ class AlterSecurityTest {
     }
 
     @Test
+    void aRetryOfTheLargestCachedDeletionDeletesNothingNew() {
+        cluster.accepted(command(Operations.createAcls(0, 1_000)));
+        var deletion = AdministrativeOperation.newBuilder()
+                .setRequestId(TestCluster.requestId(1))
+                .setAlterSecurity(deletingAll());
+        Operations.run(cluster, deletion);
+        cluster.accepted(command(Operations.createAcls(0, 1)));
+
+        cluster.accepted(Operations.command(deletion));
+
+        assertThat(cluster.image().security().acls().size()).isOne();
+    }
+
+    @Test
     void aRequestHasAtMostAThousandEntries() {
         cluster.refused(ErrorCode.INVALID_REQUEST, command(Operations.createAcls(0, 1_001)));
         cluster.accepted(command(Operations.createAcls(0, 1_000)));
+        var quota = SecurityMessages.toMessage(new QuotaKey("a", "", MAX_CONNECTIONS), Optional.of(1));
+        cluster.refused(
+                ErrorCode.INVALID_REQUEST,
+                command(Operations.createAcls(0, 999)
+                        .addQuotas(quota)
+                        .mergeFrom(credential("a", true).build())));
     }
 
     @Test
@@ -157,9 +225,16 @@ class AlterSecurityTest {
                 .setKey("max_connections")
                 .setValue(1);
 
+        AlterSecurity.decide(draft, credential("alice", true).build());
         assertThatThrownBy(() -> AlterSecurity.decide(
                         draft, SecurityOperation.newBuilder().addQuotas(quota).build()))
                 .hasMessageContaining("30001 quotas, over the limit");
+    }
+
+    private static SecurityOperation.Builder credential(String user, boolean present) {
+        var keys = Optional.of(SCRAM_SHA_256.credential(new byte[8], new byte[32], 4096));
+        var set = new ScramCredentialSet(new ScramUser(user, SCRAM_SHA_256), keys.filter(any -> present));
+        return SecurityOperation.newBuilder().addCredentials(SecurityMessages.toMessage(set));
     }
 
     private static SecurityOperation.Builder deletingAll() {

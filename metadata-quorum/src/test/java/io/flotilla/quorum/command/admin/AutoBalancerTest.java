@@ -12,6 +12,8 @@ import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.quorum.command.AppliedDelta;
 import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
+import io.flotilla.quorum.command.decision.BrokerMark;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,7 +28,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Twelve partitions on brokers 1 to 3. Each step is a second, in which followers catch up and leaders resign. */
-@Tag("system")
 class AutoBalancerTest {
     private final TestCluster cluster = TestCluster.of(3);
     private final List<TopicId> topics = IntStream.range(0, 12)
@@ -95,12 +96,28 @@ class AutoBalancerTest {
     }
 
     @Test
+    void aRebalanceLeavesPartitionsWithAStoppedReplicaAlone() {
+        Operations.run(cluster, Operations.brokerConfig(3, "cordoned.log.dirs", "*"));
+        cluster.fence(3);
+        enable();
+        join(4);
+
+        run(9);
+
+        assertThat(replicas()).containsOnlyKeys(1, 2, 3);
+    }
+
+    @Test
     void replicasAreReplacedOnlyAfterTheTimeoutAndReturnWithTheirBroker() {
         enable();
         join(4);
         run(20);
         cluster.fence(1);
         assertThat(run(10)).isZero();
+        assertThat(run(1)).isOne();
+        assertThat(cluster.history)
+                .extracting(AppliedDelta::cause)
+                .anyMatch(cause -> cause.contains("brokers [1] were down"));
 
         run(20);
         assertThat(replicas()).containsOnlyKeys(2, 3, 4);
@@ -131,6 +148,32 @@ class AutoBalancerTest {
         cluster.accepted(planned);
 
         assertThat(cluster.partition(topic).targetReplicas()).containsExactly(1, 2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPlannedMoveIsSkippedIfItsNewBrokerWasCordonedOrFenced(boolean cordoned) {
+        drainBrokerOneTo(4);
+        Command.Builder planned = balancer.next(cluster.image(), nowNanos).orElseThrow();
+        if (cordoned) {
+            Operations.run(cluster, Operations.brokerConfig(4, "cordoned.log.dirs", "*"));
+        } else {
+            cluster.fence(4);
+        }
+
+        cluster.accepted(planned);
+
+        assertThat(replicas()).doesNotContainKey(4);
+    }
+
+    @Test
+    void movesFillABrokerOnlyUpToItsPartitionLimit() {
+        drainBrokerOneTo(4);
+        Operations.run(cluster, Operations.brokerConfig(-1, "max.broker.partitions", "3"));
+
+        run(20);
+
+        assertThat(replicas()).containsEntry(4, 3L);
     }
 
     @Test
@@ -182,8 +225,119 @@ class AutoBalancerTest {
         cluster.refused(ErrorCode.POLICY_VIOLATION, Operations.command(Operations.rebalance()));
     }
 
+    @Test
+    void anUnregisteredBrokerIsReplacedAndGetsItsShareWhenItRegistersAgain() {
+        join(4);
+        enable();
+        Operations.run(cluster, Operations.unregister(3));
+
+        run(20);
+        assertThat(replicas()).containsOnlyKeys(1, 2, 4);
+
+        join(3);
+        run(20);
+        assertThat(replicas().values()).containsExactly(9L, 9L, 9L, 9L);
+    }
+
+    @Test
+    void byDefaultAnUnregisteredBrokerIsReplacedOnlyOnRequest() {
+        join(4);
+        Operations.run(cluster, Operations.unregister(3));
+        assertThat(run(20)).isZero();
+
+        Operations.run(cluster, Operations.rebalance());
+        run(20);
+
+        assertThat(replicas()).containsOnlyKeys(1, 2, 4);
+    }
+
+    @Test
+    void underReplicatedPartitionsMoveFirst() {
+        join(4);
+        join(5);
+        TopicId degraded = cluster.topic("t5a", Map.of(), 1, 2, 5);
+        Operations.run(cluster, Operations.unregister(5));
+        Operations.run(cluster, Operations.rebalance());
+        enable();
+
+        run(1);
+
+        assertThat(cluster.partition(degraded).targetReplicas()).doesNotContain(5);
+    }
+
+    @Test
+    void uncordoningABrokerDiscardsThePlanThatDrainsIt() {
+        drainBrokerOneTo(4);
+        run(1);
+
+        Operations.run(cluster, Operations.deleting(Operations.brokerConfig(1, "cordoned.log.dirs", "")));
+
+        for (int second = 0; second < 20; second++) {
+            run(1);
+            assertThat(replicas().get(1)).isGreaterThanOrEqualTo(9);
+        }
+        assertThat(BrokerMark.DRAINING.all(cluster.image())).isEmpty();
+    }
+
+    @Test
+    void runningMovesCountTowardTheLimitUnlessTheirNewBrokerIsDown() {
+        drainBrokerOneTo(4, 5, 6);
+        Command.Builder first = balancer.next(cluster.image(), nowNanos).orElseThrow();
+        cluster.accepted(first);
+        assertThat(first.getMoveReplicas().getReason()).contains("[1] are being drained");
+        assertThat(balancer.next(cluster.image(), nowNanos)).isEmpty();
+
+        topics.forEach(topic -> cluster.partition(topic).plan().adding().forEach(cluster::fence));
+
+        assertThat(balancer.next(cluster.image(), nowNanos)).isPresent();
+    }
+
+    @Test
+    void everyPartitionOfATopicMovesAndKeepsItsRacks() {
+        for (int id = 1; id <= 5; id++) {
+            cluster.accepted(
+                    TestCluster.register(cluster.newIncarnation(id, true).setRack("r" + id % 2)));
+            cluster.unfence(id);
+        }
+        var wide = cluster.newTopic("wide");
+        IntStream.range(0, 6)
+                .forEach(n -> wide.addAssignmentsBuilder().setPartition(n).addAllBrokerIds(List.of(1, 2)));
+        cluster.accepted(TestCluster.create(wide));
+        topics.forEach(this::replicate);
+
+        Operations.run(cluster, Operations.rebalance(1));
+        run(1);
+
+        assertThat(cluster.topicImage(Ids.topic(wide.getId())).partitions())
+                .allSatisfy(state ->
+                        assertThat(state.targetReplicas()).containsAnyOf(3, 5).containsAnyOf(2, 4));
+    }
+
+    @Test
+    void aRebalanceWaitsForItsLeaderTransfersButNotForEver() {
+        cluster.fence(1);
+        cluster.unfence(1);
+        topics.forEach(this::replicate);
+        Operations.run(cluster, Operations.rebalance());
+
+        List<Boolean> running = new ArrayList<>();
+        for (int second = 0; second < 10; second++) { // no leader resigns
+            balancer.next(cluster.image(), nowNanos).ifPresent(cluster::accepted);
+            running.add(!BrokerMark.REQUESTED.all(cluster.image()).isEmpty());
+        }
+
+        assertThat(running).startsWith(true, true, true).endsWith(false);
+    }
+
+    private void drainBrokerOneTo(int... added) {
+        IntStream.of(added).forEach(this::join);
+        enable();
+        Operations.run(cluster, Operations.rebalance(1));
+    }
+
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
+    @Tag("system")
     void underRandomFailuresNoMoveLowersTheIsrBelowItsMinimumAndAllMovesEnd(int seed) {
         var random = new Random(seed);
         enable();

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class AutomaticAssignmentTest {
@@ -60,14 +61,15 @@ class AutomaticAssignmentTest {
         assertThat(partitions()).hasSize(2).allMatch(state -> state.elr().isEmpty());
     }
 
-    @Test
-    void featureLevelThirteenStartsWithAnEmptyElr() {
-        cluster = TestCluster.atLevel(13, 3);
+    @ParameterizedTest
+    @CsvSource({"13, 0", "14, 2"})
+    void theInitialElrNeedsFeatureLevelFourteen(int level, int eligible) {
+        cluster = TestCluster.atLevel(level, 3);
         cluster.fence(2, 3);
 
         create(3);
 
-        assertThat(partitions()).hasSize(6).allMatch(state -> state.elr().isEmpty());
+        assertThat(partitions()).hasSize(6).allMatch(state -> state.elr().size() == eligible);
     }
 
     @Test
@@ -161,6 +163,19 @@ class AutomaticAssignmentTest {
         uncordon(3);
 
         assertThat(partitions()).filteredOn(state -> state.plan().reassigns()).hasSize(4);
+        assertThat(configs()).containsEntry("add.replicas.on.uncordon", "true");
+    }
+
+    @Test
+    void uncordoningLeavesARunningReassignmentAloneAndKeepsTheConfigForLater() {
+        cordon(3);
+        create(0);
+        cluster.fence(2);
+        Operations.reassigned(cluster, "orders", 2);
+
+        uncordon(3);
+
+        assertThat(partitions().get(0).plan().target()).containsExactly(2);
         assertThat(configs()).containsEntry("add.replicas.on.uncordon", "true");
     }
 

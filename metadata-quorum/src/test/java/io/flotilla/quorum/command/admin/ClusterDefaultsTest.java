@@ -20,6 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Topics fall back to cluster defaults from feature level 3, and copy them below it. */
 class ClusterDefaultsTest {
@@ -96,8 +98,10 @@ class ClusterDefaultsTest {
         assertThat(cluster.partition(overriding).elr()).containsExactly(2, 3);
     }
 
-    @Test
-    void raisingMinIsrAboveTheReplicaCountKeepsTheElr() {
+    @ParameterizedTest
+    @ValueSource(ints = {3, 18})
+    void raisingMinIsrAboveTheReplicaCountKeepsTheElr(int level) {
+        cluster = TestCluster.atLevel(level, 3);
         TopicId topic = cluster.topic("orders", Map.of(), 1, 2);
         cluster.shrinkOrExpand(topic, 1);
 

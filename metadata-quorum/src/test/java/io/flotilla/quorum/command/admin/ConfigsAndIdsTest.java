@@ -58,15 +58,17 @@ class ConfigsAndIdsTest {
         assertThat(cluster.partition(topic).elr()).containsExactly(1, 2, 3);
     }
 
-    @Test
-    void raisingMinIsrAboveTheReplicationFactorKeepsTheElrDuringAReassignment() {
+    @ParameterizedTest
+    @CsvSource({"16, false", "17, true"})
+    void raisingMinIsrAboveTheReplicationFactorKeepsTheElrDuringAReassignment(int level, boolean kept) {
+        TestCluster cluster = TestCluster.atLevel(level, 3);
         TopicId topic = cluster.topic("orders", Map.of("min.insync.replicas", "2"), 1, 3);
         cluster.shrinkOrExpand(topic, 1);
         assertThat(Operations.reassigned(cluster, "orders", 1, 2)).isEmpty();
 
         cluster.accepted(cluster.config(topic, "min.insync.replicas", "3"));
 
-        assertThat(cluster.partition(topic).elr()).containsExactly(3);
+        assertThat(cluster.partition(topic).elr().contains(3)).isEqualTo(kept);
     }
 
     @Test

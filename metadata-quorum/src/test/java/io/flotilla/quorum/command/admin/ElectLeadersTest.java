@@ -134,7 +134,7 @@ class ElectLeadersTest {
 
     @Test
     void electionOfAllPartitionsOmitsThoseThatNeedNone() {
-        cluster.topic("asc", Map.of(), 1, 2, 3);
+        cluster.topic("asc", Map.of(), 2, 1, 3);
         TopicId moved = ledByAnother("orders");
         cluster.shrinkOrExpand(
                 cluster.image().topics().named("asc").orElseThrow().id(), 1, 2, 3);
@@ -143,9 +143,20 @@ class ElectLeadersTest {
                 .getElectLeaders()
                 .getResultsList();
 
-        assertThat(results).extracting(ElectionResult::getTopic).contains("orders");
+        assertThat(results).extracting(ElectionResult::getTopic).containsExactly("orders");
         assertThat(results).allSatisfy(result -> assertThat(result.getMoving()).isTrue());
         assertThat(cluster.partition(moved).plan().nextLeader()).isEqualTo(1);
+    }
+
+    @Test
+    void topicWithoutAListMeansAllOfItsPartitions() {
+        cluster.accepted(TestCluster.create(cluster.newTopic("orders").setPartitions(2)));
+        var election = Operations.elect(ElectionType.ELECTION_TYPE_PREFERRED, "orders");
+        election.getElectLeadersBuilder().getTopicsBuilder(0).clearPartitions();
+
+        assertThat(Operations.run(cluster, election).getElectLeaders().getResultsList())
+                .extracting(ElectionResult::getPartition)
+                .containsExactly(0, 1);
     }
 
     @Test

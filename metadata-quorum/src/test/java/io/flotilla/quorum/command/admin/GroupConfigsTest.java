@@ -53,6 +53,8 @@ class GroupConfigsTest {
         assertThat(error(TestCluster.atLevel(FeatureRange.QUEUES - 1, 1), principal)
                         .getMessage())
                 .contains("unknown group config");
+        assertThat(error(TestCluster.atLevel(FeatureRange.QUEUES, 1), principal).getMessage())
+                .isEmpty();
 
         alter(groupConfig("workers", "errors.deadletterqueue.topic.name", "failed"));
         alter(principal);
@@ -151,6 +153,9 @@ class GroupConfigsTest {
                         .getMessage())
                 .contains("feature level 11");
         assertThat(old.image().groupConfigs()).isEmpty();
+        assertThat(error(TestCluster.atLevel(FeatureRange.SHARE_GROUPS, 1), groupConfig("workers", ORDERING, "key"))
+                        .getMessage())
+                .isEmpty();
     }
 
     @Test

@@ -12,6 +12,8 @@ import io.flotilla.quorum.command.TestCluster;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class GrowInternalTopicTest {
     private static final String OFFSETS = InternalTopics.CONSUMER_OFFSETS;
@@ -85,6 +87,19 @@ class GrowInternalTopicTest {
         assertThat(grow("orders")).isZero();
         assertThat(grow(InternalTopics.KV)).isEqualTo(1);
         assertThat(cluster.partition(kv).plan().target()).containsExactly(1, 2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"11, false", "12, true"})
+    void theKvTopicGrowsFromItsFeatureLevel(int level, boolean grows) {
+        TestCluster at = TestCluster.atLevel(level, 2);
+        TopicId kv = at.topic(InternalTopics.KV, InternalTopic.KV.fixedConfigs(), 1);
+        var operation = Operations.growOffsetsTopic();
+        operation.getGrowOffsetsTopicBuilder().setKv(true);
+
+        Operations.run(at, operation);
+
+        assertThat(at.partition(kv).plan().reassigns()).isEqualTo(grows);
     }
 
     private void join(int... brokers) {

@@ -44,8 +44,10 @@ class LeaderBalancerTest {
     void stuckBatchDelaysTheNextOnlyBriefly() {
         createAndRestart(300);
         secondsUntilElection();
+        assertThat(balancer.hasPending()).isTrue();
 
         assertThat(secondsUntilElection()).isEqualTo(5);
+        assertThat(balancer.hasPending()).isFalse();
     }
 
     @Test
@@ -120,6 +122,9 @@ class LeaderBalancerTest {
         assertThat(secondsUntilElection()).isEqualTo(interval);
         transfer();
         assertThat(secondsUntilElection()).isZero();
+        transfer();
+        restart();
+        assertThat(secondsUntilElection()).as("the next check").isEqualTo(interval);
     }
 
     private void createAndRestart(int partitions) {

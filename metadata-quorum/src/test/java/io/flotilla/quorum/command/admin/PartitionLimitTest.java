@@ -17,7 +17,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Every way of adding a replica respects max.broker.partitions. */
-@Tag("system")
 class PartitionLimitTest {
     private TestCluster cluster = TestCluster.of(3);
 
@@ -61,6 +60,7 @@ class PartitionLimitTest {
     }
 
     @Test
+    @Tag("system")
     void defaultAllowsTenThousandPartitionsOnThreeBrokers() {
         assertThat(create(topic("a", 10_000), topic("b", 10_000)))
                 .extracting(Error::getReason)
@@ -68,6 +68,7 @@ class PartitionLimitTest {
     }
 
     @Test
+    @Tag("system")
     void featureLevelTwoHasNoLimitAndUpgradingKeepsPartitionsAboveIt() {
         cluster = TestCluster.atLevel(2, 3);
         assertThat(limit(1).getMessage()).contains("feature level 3");
@@ -80,6 +81,7 @@ class PartitionLimitTest {
     }
 
     @Test
+    @Tag("system")
     void defaultFollowsTheHeapOfEachBroker() {
         restart(1, 2_048);
         restart(2, 512);

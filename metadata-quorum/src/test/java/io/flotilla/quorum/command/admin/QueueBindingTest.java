@@ -101,6 +101,20 @@ class QueueBindingTest {
     }
 
     @Test
+    void mirroredSourceKeepsTheListOfItsOriginal() {
+        var mirror = new MirrorOperations("old", "flotilla");
+        cluster.accepted(mirror.create());
+        var original = MirrorOperations.source(cluster, "orders", 1, 1);
+        original.getTopicBuilder().putConfigs(RETAINED, "eu");
+        cluster.accepted(mirror.sync(original));
+        alter(groupConfig("eu", SOURCE, "orders"));
+
+        alter(deleting(groupConfig("eu", SOURCE, "")));
+
+        assertThat(retainedFor("orders")).containsExactly("eu");
+    }
+
+    @Test
     void topicTakesAtMost64QueuesOrGroups() {
         String groups = IntStream.range(0, 63).mapToObj(n -> "g" + n).collect(Collectors.joining(","));
         cluster.topic("orders", Map.of(RETAINED, groups), 1);

@@ -6,11 +6,15 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Replica;
+import io.flotilla.proto.v1.ElectionType;
 import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Reassignment (KIP-455): new replicas are added, and the old ones are removed once the new ones are in sync. */
 class ReassignPartitionsTest {
@@ -91,6 +95,19 @@ class ReassignPartitionsTest {
         cluster.unfence(4);
         cluster.shrinkOrExpand(topic, 1, 2, 3, 4, 5);
         assertThat(state().plan().nextLeader()).isEqualTo(4);
+    }
+
+    /** Broker 2 leads, and is about to hand over to broker 1. */
+    @ParameterizedTest
+    @CsvSource({"1, 2, 1", "3, 1, 1", "3, 2, -1", "3, , 3"})
+    void plannedLeaderStaysOnlyIfItIsInTheTarget(int first, @Nullable Integer second, int nextLeader) {
+        resign();
+        Operations.run(cluster, Operations.elect(ElectionType.ELECTION_TYPE_PREFERRED, "orders"));
+
+        Operations.run(
+                cluster, Operations.reassign("orders", 0, second == null ? List.of(first) : List.of(first, second)));
+
+        assertThat(state().plan().nextLeader()).isEqualTo(nextLeader);
     }
 
     @Test

@@ -18,6 +18,7 @@ import io.flotilla.model.wire.MetadataRecords;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.TopicRestoreOperation;
+import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
 import java.util.ArrayList;
 import java.util.List;
@@ -114,12 +115,34 @@ class RestoreTopicTest {
     }
 
     @Test
+    void movesOfDifferentSourcesMayRunTogether() {
+        cluster.accepted(create("orders", FIRST, TrashRules.MOVE_PREFIX + "1"));
+        Command.Builder other = create("other", SECOND, TrashRules.MOVE_PREFIX + "1");
+        other.getAdministerBuilder()
+                .getTopicRestoreBuilder()
+                .getCreateBuilder()
+                .getSourceBuilder()
+                .setTopicId(Ids.bytes(new TopicId(new UUID(4, 4))));
+
+        cluster.accepted(other);
+    }
+
+    @Test
+    void restoreRespectsThePartitionLimit() {
+        cluster.topic("plain", Map.of(), 1);
+        Operations.run(cluster, Operations.brokerConfig(-1, "max.partitions", "1"));
+
+        cluster.refused(ErrorCode.POLICY_VIOLATION, create("orders", FIRST, "0-a/1"));
+    }
+
+    @Test
     void otherTopicsAndUnboundedCheckpointIdsAreRefused() {
         cluster.refused(ErrorCode.POLICY_VIOLATION, complete(cluster.topic("plain", Map.of(), 1)));
         cluster.refused(ErrorCode.UNKNOWN_TOPIC_ID, complete(FIRST));
         cluster.refused(ErrorCode.POLICY_VIOLATION, create(InternalTopics.CONSUMER_OFFSETS, FIRST, "0-a/1"));
         cluster.refused(
                 ErrorCode.INVALID_REQUEST, create("orders", FIRST, "c".repeat(TopicRestore.CHECKPOINT_LENGTH_MAX + 1)));
+        cluster.accepted(create("orders", FIRST, "c".repeat(TopicRestore.CHECKPOINT_LENGTH_MAX)));
     }
 
     @Test

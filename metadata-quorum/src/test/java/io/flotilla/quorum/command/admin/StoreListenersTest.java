@@ -79,6 +79,18 @@ class StoreListenersTest {
     }
 
     @Test
+    void strengtheningIsRequiredOnceTheLastWeakBrokerIsUnregistered() {
+        running(PLAINTEXT);
+        start(SASL_PLAINTEXT, 1, 2);
+        cluster.shrinkOrExpand(cluster.image().topics().named("t").orElseThrow().id(), 1, 2, 3);
+
+        unregister(3);
+        start(PLAINTEXT, 4);
+
+        assertThat(closed()).containsExactly(4);
+    }
+
+    @Test
     void theMigrationToTlsAndBackClosesNothing() {
         running(PLAINTEXT);
         for (Map<String, String> file : List.of(MIGRATING, SASL_SSL, MIGRATING, PLAINTEXT)) {
@@ -139,6 +151,42 @@ class StoreListenersTest {
 
         start(SSL, 3);
         assertThat(rules()).isEmpty();
+    }
+
+    @Test
+    void mostBrokersDecideTheRulesOnlyWhileTheClusterHasNoTopics() {
+        start(with(SSL, RULES, "a"), 1);
+        start(with(SSL, RULES, "b"), 2);
+        assertThat(rules()).contains("a");
+        start(with(SSL, RULES, "b"), 3);
+        assertThat(rules()).contains("b");
+
+        cluster.topic("t", Map.of(), 1);
+        start(with(SSL, RULES, "a"), 4, 5);
+
+        assertThat(rules()).contains("b");
+    }
+
+    @Test
+    void aRestartDoesNotReplaceTheRulesThatTheFileNeverHad() {
+        start(with(SSL, RULES, "a"), 1);
+        start(with(SSL, RULES, "b"), 2);
+        unregister(1);
+
+        start(with(SSL, RULES, "b"), 2);
+
+        assertThat(rules()).contains("a");
+    }
+
+    @Test
+    void addedStrongBrokersCloseTheWeakOnesOnlyAsAMajority() {
+        running(PLAINTEXT);
+        start(SSL, 4, 5, 6);
+        assertThat(closed()).isEmpty();
+
+        start(SSL, 7);
+
+        assertThat(closed()).containsExactly(1, 2, 3);
     }
 
     @Test

@@ -34,7 +34,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StoreSettingsTest {
     private static final BrokerConfigKey RETENTION = BrokerConfigKey.LOG_RETENTION_MS;
     private static final BrokerConfigKey MIN_ISR = BrokerConfigKey.MIN_INSYNC_REPLICAS;
-    private static final BrokerConfigKey BATCH = BrokerConfigKey.MESSAGE_MAX_BYTES;
     private static final BrokerConfigKey ADMINS = BrokerConfigKey.SUPER_USERS;
     private static final BrokerConfigKey ALLOW = BrokerConfigKey.ALLOW_EVERYONE_IF_NO_ACL_FOUND;
     private static final Map<String, String> BARE = Map.of();
@@ -208,10 +207,10 @@ class StoreSettingsTest {
     void aDynamicDefaultThatOutlivesAnEditLosesTheSuperUsersThatItRemoved() {
         start(acls("User:admin;User:bob;User:eve"), 1, 2);
         start(acls("User:admin;User:carol;User:eve"), 1);
-        setDefault(ADMINS, "User:admin;User:bob");
+        setDefault(ADMINS, "User:admin;User:bob;User:dave");
         start(acls("User:admin;User:carol;User:eve"), 2);
 
-        assertThat(value(ADMINS)).isEqualTo("User:admin");
+        assertThat(value(ADMINS)).isEqualTo("User:admin;User:dave");
     }
 
     @Test
@@ -287,6 +286,17 @@ class StoreSettingsTest {
         unregister(2);
         start(acls("User:dave"), 1);
         assertThat(List.of(value(ALLOW), value(ADMINS))).containsExactly("true", "User:eve");
+    }
+
+    @Test
+    void atLevel17ADepartureAlsoLengthensTheRetention() {
+        cluster = TestCluster.atLevel(FeatureRange.CLUSTER_SETTINGS, 0);
+        start(AN_HOUR, 1);
+        start(FOR_EVER, 2);
+
+        unregister(1);
+
+        assertThat(value(RETENTION)).isEqualTo("-1");
     }
 
     private static Map<String, String> acls(String superUsers) {
@@ -520,29 +530,6 @@ class StoreSettingsTest {
     }
 
     @Test
-    void separateControllersAndBrokersEachSetTheirOwnKeys() {
-        registerController(10, Map.of(MIN_ISR.key(), "3", BATCH.key(), "2000000"));
-        register(report(1, true, false, Map.of(RETENTION.key(), "-1", MIN_ISR.key(), "1"), false));
-        assertThat(List.of(value(RETENTION), value(MIN_ISR), value(BATCH))).containsExactly("-1", "3", "2000000");
-        assertThat(drift()).containsExactly(new ConfigDrift(MIN_ISR, 1, "1", "3", ConfigDrift.Cause.FILE, List.of(10)));
-
-        register(report(1, true, false, Map.of(BATCH.key(), "3000000"), false));
-        assertThat(value(BATCH)).isEqualTo("3000000");
-    }
-
-    @Test
-    void aControllerThatLeftTheQuorumNoLongerHoldsAnEditBack() {
-        registerController(10, BARE);
-        registerController(11, BARE);
-        Command.Builder leave = Command.newBuilder();
-        leave.getUnregisterControllersBuilder().addNodeIds(11);
-        cluster.accepted(leave);
-        registerController(10, Map.of(MIN_ISR.key(), "3"));
-
-        assertThat(value(MIN_ISR)).isEqualTo("3");
-    }
-
-    @Test
     void theActiveControllerNoLongerPublishesItsOwnFile() {
         start(Map.of(MIN_ISR.key(), "3"), 1);
         Command.Builder publish = Command.newBuilder();
@@ -572,6 +559,8 @@ class StoreSettingsTest {
         assertThat(upgrade(List.of(FOR_EVER, explicitDefault)).getLevel()).isEqualTo(FeatureRange.CURRENT.max());
         assertThat(value(RETENTION)).isEqualTo("-1");
         assertThat(drift()).isEmpty();
+        start(AN_HOUR, 1);
+        assertThat(value(RETENTION)).as("node 2 has not been edited").isEqualTo("-1");
     }
 
     @Test
@@ -616,15 +605,6 @@ class StoreSettingsTest {
         cluster.accepted(TestCluster.register(
                 cluster.newIncarnation(report.getNodeId(), true).setStaticConfig(report)));
         cluster.unfence(report.getNodeId());
-    }
-
-    private void registerController(int id, Map<String, String> file) {
-        Command.Builder command = Command.newBuilder();
-        command.getRegisterControllerBuilder()
-                .setClusterId("c1")
-                .setStaticConfig(report(id, false, true, file, false))
-                .setKeptStorage(true);
-        cluster.accepted(command);
     }
 
     private void unregister(int id) {

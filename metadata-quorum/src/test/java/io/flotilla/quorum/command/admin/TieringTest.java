@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.ExpiryHold;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.RemoteGenerations;
@@ -16,6 +18,7 @@ import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -89,6 +92,8 @@ class TieringTest {
         assertThat(cluster.image().topics().named("orders").orElseThrow().configs())
                 .containsEntry("backup.enable", "false");
         assertThat(alter(InternalTopics.KV, "backup.enable", "false")).contains("is internal");
+        var offsets = cluster.newTopic(InternalTopics.CONSUMER_OFFSETS).putConfigs("backup.enable", "false");
+        assertThat(cluster.run(TestCluster.create(offsets)).toString()).contains("is internal");
     }
 
     @Test
@@ -147,6 +152,24 @@ class TieringTest {
     }
 
     @Test
+    void expiryAndAReadOnlyCopyAreHeldUntilTheOperatorEndsThat() {
+        MetadataImage held = new ExpiryHold(Map.of()).addTo(cluster.image());
+        held = held.withBrokerConfigs(held.brokerConfigs()
+                .with(BrokerConfigsImage.MARKS, BrokerConfigsImage.READ_ONLY_MARK, Optional.of("true")));
+
+        MetadataImage begun = Operations.applied(held, begin("0-a"));
+        MetadataImage resumed = Operations.applied(
+                held, operation(RemoteStorageOperation.newBuilder().setResumeExpiry(true)));
+        MetadataImage adopted = Operations.applied(
+                held, operation(RemoteStorageOperation.newBuilder().setAdopt(true)));
+
+        assertThat(List.of(begun, resumed, adopted)).map(ExpiryHold::isIn).containsExactly(true, false, false);
+        assertThat(List.of(begun, resumed, adopted))
+                .map(image -> image.brokerConfigs().isReadOnlyCopy())
+                .containsExactly(true, true, false);
+    }
+
+    @Test
     void aNewHistoryRetiresTheGenerationAndTrustsNoLeader() {
         TopicId topic = tiered(Map.of());
 
@@ -155,6 +178,19 @@ class TieringTest {
         assertThat(next.remote()).isEqualTo(new RemoteGenerations("", List.of("0-a"), List.of()));
         assertThat(next.topics().withId(topic).orElseThrow().tiering().uncleanEpochs())
                 .isEqualTo(Map.of(0, NewHistory.EPOCHS_SKIPPED));
+    }
+
+    @Test
+    void onlyAPartitionThatIsAddedAfterARecoveryMayHaveLeftAManifest() {
+        TopicId topic = tiered(Map.of());
+        Operations.run(cluster, Operations.partitions("orders", 2));
+        assertThat(cluster.topicImage(topic).tiering().uncleanEpochs()).isEmpty();
+
+        MetadataImage next =
+                Operations.applied(NewHistory.of(cluster.image(), "h2"), Operations.partitions("orders", 4));
+
+        assertThat(next.topics().withId(topic).orElseThrow().tiering().uncleanEpochs())
+                .containsOnlyKeys(0, 1, 2, 3);
     }
 
     private TopicId tiered(Map<String, String> configs) {

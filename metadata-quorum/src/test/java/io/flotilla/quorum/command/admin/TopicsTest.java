@@ -8,6 +8,7 @@ import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Replica;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.AssignedReplicas;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.DeleteTopicsCommand;
 import io.flotilla.proto.internal.v1.TopicToCreate;
@@ -16,6 +17,7 @@ import io.flotilla.proto.v1.CreateTopicResult;
 import io.flotilla.proto.v1.CreateTopicsResponse;
 import io.flotilla.proto.v1.DeleteTopicsResponse;
 import io.flotilla.quorum.command.TestCluster;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -104,6 +106,21 @@ class TopicsTest {
         assertThat(assigned(1, 1)).isEqualTo("INVALID_REPLICA_ASSIGNMENT");
     }
 
+    @Test
+    void takenIdAndContradictoryOrOversizedAssignmentsAreRejected() {
+        TopicId taken = cluster.topic("taken", Map.of(), 1);
+        var one = AssignedReplicas.newBuilder().addBrokerIds(1).build();
+
+        CreateTopicsResponse response = created(TestCluster.create(
+                cluster.newTopic("same-id").setId(Ids.bytes(taken)),
+                cluster.newTopic("both").addAssignments(one).setPartitions(1),
+                cluster.newTopic("many").addAllAssignments(Collections.nCopies(10_001, one))));
+
+        assertThat(response.getResultsList())
+                .extracting(result -> result.getError().getReason())
+                .containsExactly("INVALID_REQUEST", "INVALID_REQUEST", "INVALID_PARTITIONS");
+    }
+
     private String assigned(int partition, Integer... brokers) {
         TopicToCreate.Builder topic = cluster.newTopic("orders");
         topic.addAssignmentsBuilder().setPartition(partition).addAllBrokerIds(List.of(brokers));
@@ -152,6 +169,15 @@ class TopicsTest {
     }
 
     @Test
+    void requestThatChangesNothingCreatesNoRevision() {
+        MetadataImage before = cluster.image();
+
+        deleted(1, TopicToRemove.newBuilder().setName("unknown"));
+
+        assertThat(cluster.image()).isSameAs(before);
+    }
+
+    @Test
     void topicsAreDeletedByNameOrIdAndAMismatchedPairIsRejected() {
         TopicId a = cluster.topic("a", Map.of(), 1);
         TopicId b = cluster.topic("b", Map.of(), 1);
@@ -162,15 +188,19 @@ class TopicsTest {
                 TopicToRemove.newBuilder().setName("a"),
                 TopicToRemove.newBuilder().setId(Ids.bytes(b)),
                 TopicToRemove.newBuilder().setName("c").setId(Ids.bytes(a)),
+                TopicToRemove.newBuilder().setName("d").setId(Ids.bytes(c)),
                 TopicToRemove.newBuilder().setName("d"));
 
         assertThat(response.getResultsList().stream()
                         .map(result -> result.getError().getReason())
                         .toList())
-                .containsExactly("", "", "UNKNOWN_TOPIC_ID", "UNKNOWN_TOPIC_OR_PARTITION");
+                .containsExactly("", "", "UNKNOWN_TOPIC_ID", "UNKNOWN_TOPIC_ID", "UNKNOWN_TOPIC_OR_PARTITION");
         assertThat(cluster.image().topics().byId().keySet()).containsExactly(c);
         assertThat(deleted(1, TopicToRemove.newBuilder().setName("c"))).isEqualTo(response);
         assertThat(cluster.image().topics().byId().keySet()).containsExactly(c);
+
+        deleted(2, TopicToRemove.newBuilder().setName("c").setId(Ids.bytes(c)));
+        assertThat(cluster.image().topics().count()).isZero();
     }
 
     @Test

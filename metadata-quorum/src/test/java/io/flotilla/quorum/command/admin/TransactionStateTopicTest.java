@@ -47,6 +47,19 @@ class TransactionStateTopicTest {
     }
 
     @Test
+    void topicBlocksOnlyTheStepThatReservesItsName() {
+        for (TestCluster each : List.of(before, cluster)) {
+            each.topic(NAME, FIXED, 1);
+            var step = Operations.upgrade(each);
+            step.getUpdateFeaturesBuilder().setLevel(each.image().featureLevel() + 1);
+            Operations.run(each, step);
+        }
+
+        assertThat(before.image().featureLevel()).isEqualTo(9);
+        assertThat(cluster.image().featureLevel()).isEqualTo(11);
+    }
+
+    @Test
     void usersTopicCanBeAlteredAndExpanded() {
         before.topic(NAME, Map.of(), 1);
 

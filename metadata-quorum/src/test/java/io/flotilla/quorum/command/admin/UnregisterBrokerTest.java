@@ -9,6 +9,8 @@ import io.flotilla.model.image.PartitionState;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
+import io.flotilla.quorum.command.decision.BrokerMark;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -70,11 +72,54 @@ class UnregisterBrokerTest {
     }
 
     @Test
+    void allButTheLastEligibleReplicaOfALeaderlessPartitionMayGo() {
+        cluster.fence(1, 2, 3);
+
+        Operations.run(cluster, Operations.unregister(1));
+        Operations.run(cluster, Operations.unregister(2));
+
+        cluster.refused(ErrorCode.POLICY_VIOLATION, Operations.command(Operations.unregister(3)));
+    }
+
+    @Test
+    void withoutAnEligibleReplicaTheLastKnownLeaderIsRefused() {
+        cluster.topic("metrics", Map.of("durability", "replicated"), 4, 1);
+        cluster.restart(1, false);
+        cluster.restart(4, false);
+
+        cluster.refused(ErrorCode.POLICY_VIOLATION, Operations.command(Operations.unregister(4)));
+        Operations.run(cluster, Operations.unregister(1));
+    }
+
+    @Test
+    void theMarksOfTheBrokerAreRemoved() {
+        Operations.run(cluster, Operations.brokerConfig(-1, "auto.balance.enable", "true"));
+        cluster.accepted(TestCluster.register(cluster.newIncarnation(5, true).setHeapBytes(1 << 30)));
+        Operations.run(cluster, Operations.rebalance(5));
+        var marks = List.of(BrokerMark.JOINED, BrokerMark.HEAP, BrokerMark.DRAINING);
+        assertThat(marks).allMatch(mark -> mark.of(cluster.image(), 5).isPresent());
+
+        Operations.run(cluster, Operations.unregister(5));
+
+        assertThat(marks).allMatch(mark -> mark.of(cluster.image(), 5).isEmpty());
+    }
+
+    @Test
     void aRequestWithoutAnIdDoesNotMeanBrokerZero() {
         var request = Operations.unregister(0);
         request.getUnregisterBrokerBuilder().clearBrokerId();
 
         cluster.refused(ErrorCode.INVALID_REQUEST, Operations.command(request));
+    }
+
+    @Test
+    void itsProcessGetsNoMoreProducerIds() {
+        Command.Builder allocation = Command.newBuilder();
+        allocation.getAllocateProducerIdsBuilder().setBrokerId(4).setBrokerEpoch(cluster.epoch(4));
+
+        Operations.run(cluster, Operations.unregister(4));
+
+        cluster.refused(ErrorCode.STALE_BROKER_EPOCH, allocation);
     }
 
     @Test
@@ -85,6 +130,7 @@ class UnregisterBrokerTest {
         cluster.accepted(TestCluster.register(cluster.newIncarnation(4, true).setPreviousBrokerEpoch(epoch)));
 
         assertThat(cluster.epoch(4)).isGreaterThan(epoch);
+        assertThat(BrokerMark.UNREGISTERED.all(cluster.image())).isEmpty();
     }
 
     @Test

@@ -14,6 +14,8 @@ import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
 import io.flotilla.quorum.command.decision.Decision;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The feature level can be raised to one that all brokers support, and never lowered. */
 class UpdateFeaturesTest {
@@ -48,6 +50,44 @@ class UpdateFeaturesTest {
 
         assertThat(refused.getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
         assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 18, not 19");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"16, 17, true", "17, 18, false"})
+    void onlyTheStepToLevel17NeedsTheFilesOfTheRunningBrokers(int from, int to, boolean needed) {
+        TestCluster old = TestCluster.atLevel(from, 2);
+        var upgrade = Operations.upgrade(old);
+        upgrade.getUpdateFeaturesBuilder().setLevel(to);
+        old.restart(2, true); // perhaps with another file
+
+        UpdateFeaturesResponse response = Operations.run(old, upgrade).getUpdateFeatures();
+
+        assertThat(response.getError().getMessage().contains("brokers [2] did not send theirs"))
+                .isEqualTo(needed);
+        assertThat(response.getLevel()).isEqualTo(needed ? from : to);
+        assertThat(response.getRevision()).isEqualTo(old.image().revision());
+    }
+
+    @Test
+    void retiredBrokerNeedNotSendItsFile() {
+        TestCluster old = TestCluster.atLevel(16, 2);
+        Operations.run(old, Operations.brokerConfig(2, "cordoned.log.dirs", "*"));
+        old.fence(2);
+
+        Operations.run(old, Operations.upgrade(old).removeCollectedConfigs(1));
+
+        assertThat(old.image().featureLevel()).isEqualTo(18);
+    }
+
+    @Test
+    void validateOnlyKeepsTheLevel() {
+        TestCluster old = TestCluster.atLevel(16, 1);
+        var upgrade = Operations.upgrade(old);
+        upgrade.getUpdateFeaturesBuilder().setValidateOnly(true);
+
+        assertThat(Operations.run(old, upgrade).getUpdateFeatures().getRevision())
+                .isEqualTo(old.image().revision());
+        assertThat(old.image().featureLevel()).isEqualTo(16);
     }
 
     private UpdateFeaturesResponse update(int level) {

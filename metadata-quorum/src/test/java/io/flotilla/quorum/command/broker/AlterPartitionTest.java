@@ -9,6 +9,7 @@ import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.PartitionProposal;
 import io.flotilla.proto.internal.v1.PartitionProposalResult;
 import io.flotilla.proto.v1.Error;
+import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -133,6 +134,13 @@ class AlterPartitionTest {
         cluster.shrinkOrExpand(topic, 1, 2, 3);
 
         assertThat(cluster.partition(topic).isr()).containsExactly(1, 2, 3);
+    }
+
+    @Test
+    void replicaOfAnUnregisteredBrokerCannotJoin() {
+        Operations.run(cluster, Operations.unregister(3));
+
+        assertThat(rejection(1, cluster.proposal(topic, 1, 2, 3))).isEqualTo(ErrorCode.INELIGIBLE_REPLICA);
     }
 
     @Test

@@ -67,6 +67,23 @@ class DegradedBrokersTest {
     }
 
     @Test
+    void aHealthyBrokerCanAppendAndIsReachable() {
+        DegradedBrokers degraded = reports(FULL, HEALTHY, cannotReach(2));
+
+        assertThat(List.of(1, 2, 3)).filteredOn(degraded::isHealthy).containsExactly(3);
+        assertThat(reports(HEALTHY, HEALTHY, HEALTHY).isEmpty()).isTrue();
+    }
+
+    @Test
+    void theReasonNamesTheBrokersThatCannotReachTheLeader() {
+        assertThat(reports(HEALTHY, cannotReach(1), cannotReach(1))
+                        .replacements()
+                        .values())
+                .singleElement()
+                .matches(command -> command.getReason().contains("unreachable from brokers [2, 3]"));
+    }
+
+    @Test
     void theSuccessorIsOneThatFollowersCanReach() {
         apply(reports(cannotReach(2), cannotReach(1), cannotReach(1, 2)));
 
@@ -106,6 +123,18 @@ class DegradedBrokersTest {
     }
 
     @Test
+    void aReplacementIsSkippedIfTheLeaderHasChangedOrItsSuccessorIsOutOfSync() {
+        Command.Builder delayed = cluster.replaceLeader(orders, 3);
+        cluster.fence(1);
+        cluster.unfence(1);
+
+        cluster.accepted(delayed);
+        cluster.accepted(cluster.replaceLeader(orders, 1));
+
+        assertThat(cluster.partition(orders).leader()).isEqualTo(2);
+    }
+
+    @Test
     void replacingALiveLeaderNeedsFeatureLevelFour() {
         TestCluster old = TestCluster.atLevel(3, 3);
         TopicId topic = old.topic("orders", Map.of(), 1, 2, 3);
@@ -113,6 +142,12 @@ class DegradedBrokersTest {
         assertThat(new DegradedBrokers(old.image(), Map.of(1, FULL, 2, HEALTHY, 3, HEALTHY)).replacements())
                 .isEmpty();
         old.refused(ErrorCode.INVALID_REQUEST, old.replaceLeader(topic, 2));
+
+        TestCluster next = TestCluster.atLevel(4, 3);
+        topic = next.topic("orders", Map.of(), 1, 2, 3);
+        assertThat(new DegradedBrokers(next.image(), Map.of(1, FULL, 2, HEALTHY, 3, HEALTHY)).replacements())
+                .containsOnlyKeys(1);
+        next.accepted(next.replaceLeader(topic, 2));
     }
 
     private DegradedBrokers reports(BrokerHealth first, BrokerHealth second, BrokerHealth third) {

@@ -12,6 +12,7 @@ import io.flotilla.proto.internal.v1.FenceBrokersCommand;
 import io.flotilla.proto.internal.v1.PartitionProposal;
 import io.flotilla.proto.internal.v1.UnfenceBrokerCommand;
 import io.flotilla.proto.v1.ElectionType;
+import io.flotilla.quorum.command.AppliedDelta;
 import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
 import io.flotilla.quorum.command.decision.Elections;
@@ -46,6 +47,32 @@ class FencingTest {
     }
 
     @Test
+    void theHistoryNamesTheBrokerOrUserBehindEachChange() {
+        Command.Builder create = TestCluster.create(cluster.newTopic("orders"));
+        create.getContextBuilder().setPrincipal("User:alice");
+        Command.Builder fence = Command.newBuilder();
+        fence.getFenceBrokersBuilder()
+                .addBrokersBuilder()
+                .setBrokerId(1)
+                .setBrokerEpoch(cluster.epoch(1))
+                .setReason("its session expired");
+        cluster.history.clear();
+
+        cluster.accepted(create);
+        cluster.accepted(fence);
+        cluster.restart(1, true);
+        Operations.run(cluster, Operations.partitions("orders", 2));
+
+        assertThat(cluster.history)
+                .map(AppliedDelta::cause)
+                .satisfiesExactly(
+                        cause -> assertThat(cause).contains("User:alice", "created"),
+                        cause -> assertThat(cause).contains("broker 1", "its session expired"),
+                        cause -> assertThat(cause).contains("broker 1", "clean shutdown"),
+                        cause -> assertThat(cause).contains("a client", "added partitions"));
+    }
+
+    @Test
     void lastIsrMemberMovesToTheElrWhenFenced() {
         TopicId topic = cluster.topic("orders", Map.of("min.insync.replicas", "1"), 1, 2);
         cluster.shrinkOrExpand(topic, 1);
@@ -57,6 +84,18 @@ class FencingTest {
         assertThat(state.elr()).containsExactly(1);
         assertThat(state.hasLeader()).isFalse();
         assertThat(state.lastKnownLeader()).isEqualTo(1);
+    }
+
+    /** The new leader commits alone, so the other former members fall behind. */
+    @Test
+    void electionFromTheElrThatReachesMinIsrEmptiesIt() {
+        TopicId topic = cluster.topic("orders", Map.of("min.insync.replicas", "1"), 1, 2);
+        cluster.fence(1, 2);
+
+        cluster.unfence(2);
+
+        assertThat(cluster.partition(topic).isr()).containsExactly(2);
+        assertThat(cluster.partition(topic).elr()).isEmpty();
     }
 
     @Test
@@ -72,6 +111,24 @@ class FencingTest {
         assertThat(cluster.history.get(cluster.history.size() - 1).riskyElections())
                 .extracting(RiskyElection::election)
                 .containsExactly(Elections.Kind.UNCLEAN);
+    }
+
+    @Test
+    void fencingRisksAnUncleanElectionOnlyIfOneIsAllowedAndNoHealthyMemberRemains() {
+        Map<String, String> unclean = Map.of("unclean.leader.election.enable", "true");
+        cluster.topic("clicks", unclean, 1, 2);
+        cluster.topic("single", unclean, 3);
+        cluster.topic("orders", Map.of(), 3, 1);
+
+        assertThat(FenceBrokers.risksUncleanElection(cluster.image(), 1, id -> id == 2))
+                .isFalse();
+        assertThat(FenceBrokers.risksUncleanElection(cluster.image(), 1, id -> id == 3))
+                .isTrue();
+        assertThat(FenceBrokers.risksUncleanElection(cluster.image(), 3, id -> false))
+                .isFalse();
+        cluster.beginShutdown(2);
+        assertThat(FenceBrokers.risksUncleanElection(cluster.image(), 1, id -> id == 2))
+                .isTrue();
     }
 
     @Test
@@ -111,6 +168,28 @@ class FencingTest {
                 Command.newBuilder()
                         .setUnfenceBroker(
                                 UnfenceBrokerCommand.newBuilder().setBrokerId(1).setBrokerEpoch(old)));
+    }
+
+    @Test
+    void aPreviousIncarnationCannotShutDownTheBrokerOrReportItsLogsLost() {
+        long old = cluster.epoch(1);
+        cluster.restart(1, true);
+        Command.Builder command = Command.newBuilder();
+
+        command.getBeginShutdownBuilder().setBrokerId(1).setBrokerEpoch(old);
+        cluster.refused(ErrorCode.STALE_BROKER_EPOCH, command);
+        command.getReportLostReplicasBuilder().setBrokerId(1).setBrokerEpoch(old);
+        cluster.refused(ErrorCode.STALE_BROKER_EPOCH, command);
+    }
+
+    @Test
+    void aBrokerThatIsShuttingDownIsNotUnfenced() {
+        cluster.beginShutdown(1);
+        cluster.fence(1);
+        Command.Builder unfence = Command.newBuilder();
+        unfence.getUnfenceBrokerBuilder().setBrokerId(1).setBrokerEpoch(cluster.epoch(1));
+
+        cluster.refused(ErrorCode.INVALID_REQUEST, unfence);
     }
 
     @Test

@@ -161,15 +161,25 @@ class RegisterBrokerTest {
                 .isInstanceOf(Decision.Rejected.class);
     }
 
+    @Test
+    void brokerThatHasSeenTheLatestRevisionMayRegister() {
+        cluster.accepted(TestCluster.register(cluster.newIncarnation(1, true)
+                .setPreviousRevision(cluster.image().revision())));
+    }
+
     private Decision decideAfterRecovery(RegisterBrokerRequest.Builder request) {
         return RegisterBroker.decide(NewHistory.of(cluster.image(), "h2"), request.build());
     }
 
     @Test
-    void belowFeatureLevelEightABrokerWithLogsNewerThanTheMetadataMayRegister() {
+    void onlyBelowFeatureLevelEightMayABrokerWithLogsNewerThanTheMetadataRegister() {
         TestCluster old = TestCluster.atLevel(FeatureRange.SECURITY, 1);
 
         old.accepted(TestCluster.register(old.newIncarnation(1, true).setPreviousBrokerEpoch(1000)));
+        TestCluster next = TestCluster.atLevel(FeatureRange.KAFKA_PARITY, 1);
+        next.refused(
+                ErrorCode.INVALID_REQUEST,
+                TestCluster.register(next.newIncarnation(1, true).setPreviousBrokerEpoch(1000)));
     }
 
     @Test
@@ -364,6 +374,27 @@ class RegisterBrokerTest {
 
         assertThat(registered().directoryMissing()).isFalse();
         assertThat(cluster.partition(topic).hasLeader()).isFalse();
+    }
+
+    @Test
+    void newDiskAlsoLosesTheLogsThatWereOutOfSync() {
+        TopicId topic = cluster.topic("orders", SYNCED, 1, 2, 3);
+
+        comesBackWithANewDisk(3);
+
+        assertThat(cluster.partition(topic).replica(3).orElseThrow().lost()).isTrue();
+    }
+
+    @Test
+    void brokerIdsStartAtZero() {
+        cluster.restart(0, false);
+        cluster.refused(ErrorCode.INVALID_REQUEST, TestCluster.register(cluster.newIncarnation(-1, false)));
+    }
+
+    @Test
+    void brokerMaySupportOnlyTheLevelOfTheCluster() {
+        cluster.accepted(
+                TestCluster.register(cluster.newIncarnation(4, false).setFeatureLevelMin(FeatureRange.CURRENT.max())));
     }
 
     @Test
