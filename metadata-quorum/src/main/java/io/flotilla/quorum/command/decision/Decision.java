@@ -52,8 +52,4 @@ public sealed interface Decision {
     static Decision response(CommandResult response) {
         return new Accepted(List.of(), () -> response, List.of(), null);
     }
-
-    static Decision accept(List<MetadataRecord> records) {
-        return new Accepted(records, CommandResult::getDefaultInstance, List.of(), null);
-    }
 }

@@ -44,7 +44,7 @@ final class Reassignment {
         PartitionState next = state;
         if (state.plan().reassigns() && state.hasLeader() && canComplete(state, settings)) {
             if (state.plan().target().contains(state.leader())) {
-                next = completed(state, settings);
+                next = completed(state);
             } else if (!canTakeOver(state, state.plan().nextLeader(), eligible)
                     || !state.plan().target().contains(state.plan().nextLeader())) {
                 next = with(state, state.plan().withNextLeader(successor(state, eligible)));
@@ -78,20 +78,18 @@ final class Reassignment {
         return first.orElse(PartitionState.NO_LEADER);
     }
 
-    private static PartitionState completed(PartitionState state, TopicSettings settings) {
+    /** The ELR is empty, because {@link #canComplete} requires min ISR. */
+    private static PartitionState completed(PartitionState state) {
         List<Integer> target = state.plan().target();
         List<Replica> replicas =
                 target.stream().map(id -> state.replica(id).orElseThrow()).toList();
         List<Integer> isr = target.stream().filter(state.isr()::contains).toList();
-        List<Integer> elr = isr.size() >= settings.minInsyncReplicas(target.size())
-                ? List.of()
-                : target.stream().filter(state.elr()::contains).toList();
         int nextLeader =
                 target.contains(state.plan().nextLeader()) ? state.plan().nextLeader() : PartitionState.NO_LEADER;
         return new PartitionState(
                 replicas,
                 isr,
-                elr,
+                List.of(),
                 state.leader(),
                 state.leaderEpoch(),
                 state.partitionEpoch(),
