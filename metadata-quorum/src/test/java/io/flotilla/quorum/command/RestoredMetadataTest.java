@@ -86,6 +86,24 @@ class RestoredMetadataTest {
     }
 
     @Test
+    void leastLoadedBrokerGetsNoSecondReplicaOfAPartition() {
+        for (String name : List.of("a", "b", "c")) {
+            original.topic(name, Map.of(), 3);
+        }
+        original.topic("pair", Map.of(), 1, 2);
+
+        MetadataImage moved = RestoredBrokers.of(original.image(), new TreeSet<>(List.of(1, 3)));
+
+        assertThat(moved.topics()
+                        .named("pair")
+                        .orElseThrow()
+                        .partitions()
+                        .getFirst()
+                        .replicaIds())
+                .containsExactly(1, 3);
+    }
+
+    @Test
     void onlyTheRestoredBrokersKeepTheirRegistrationsConfigsAndMarks() {
         for (int id : List.of(1, 2)) {
             original.accepted(TestCluster.register(

@@ -564,6 +564,19 @@ class StoreSettingsTest {
     }
 
     @Test
+    void anUpgradeThatChangesMinIsrClearsTheElr() {
+        cluster = TestCluster.atLevel(FeatureRange.CLUSTER_SETTINGS - 1, 3);
+        var topic = cluster.topic("orders", Map.of(), 1, 2, 3);
+        cluster.shrinkOrExpand(topic, 1);
+        assertThat(cluster.partition(topic).elr()).containsExactly(2, 3);
+        var file = Map.of(MIN_ISR.key(), "3");
+
+        assertThat(upgrade(List.of(file, file, file)).hasError()).isFalse();
+
+        assertThat(cluster.partition(topic).elr()).isEmpty();
+    }
+
+    @Test
     void theUpgradeNamesTheFilesThatDisagree() {
         cluster = TestCluster.atLevel(FeatureRange.CLUSTER_SETTINGS - 1, 3);
 
