@@ -21,6 +21,7 @@ class DigestComparisonTest {
     void followerThatDiffersFromTheOtherTwoMustRefetch() {
         DigestComparison follower = of(3, "aba");
         assertThat(follower).isEqualTo(new DigestComparison(List.of(2), true));
+        assertThat(follower.allMatch()).isFalse();
         assertThat(follower.mustRefetch(2, 1)).isTrue();
         assertThat(follower.mustRefetch(1, 1)).isFalse();
         assertThat(follower.mustRefetch(3, 1)).isFalse();

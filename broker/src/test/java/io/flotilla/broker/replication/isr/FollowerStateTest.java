@@ -1,8 +1,10 @@
 package io.flotilla.broker.replication.isr;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.broker.storage.truncation.EpochEnd;
+import io.flotilla.broker.storage.truncation.EpochEnds;
 import io.flotilla.broker.storage.truncation.FollowerLog;
 import io.flotilla.broker.storage.truncation.FollowerState;
 import io.flotilla.broker.storage.truncation.FollowerStep;
@@ -15,6 +17,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** How a follower truncates its log to match the leader's. */
 class FollowerStateTest {
@@ -60,6 +64,10 @@ class FollowerStateTest {
         assertThat(follower.onResponse(response, this::endOf)).isEqualTo(new TruncateTo(50, false));
         response = new LeaderResponse(EPOCH, 1, 52, -1, 60, 30, 0, Optional.of(new EpochEnd(4, 49)));
         assertThat(follower.onResponse(response, this::endOf)).isEqualTo(new RestartAt(30, true));
+        response = new LeaderResponse(EPOCH, 1, 52, -1, 60, 50, 0, Optional.of(new EpochEnd(4, 55)));
+        assertThat(follower.onResponse(response, this::endOf)).isEqualTo(new TruncateTo(50, false));
+        response = new LeaderResponse(EPOCH, 1, 52, -1, 60, 30, 0, Optional.of(new EpochEnd(5, 50)));
+        assertThat(follower.onResponse(response, this::endOf)).isEqualTo(new TruncateTo(50, false));
     }
 
     @Test
@@ -67,12 +75,44 @@ class FollowerStateTest {
         logOf(30, 30).epoch(5, 0);
         var response = new LeaderResponse(EPOCH, 1, 30, -1, 90, 50, 0, Optional.empty());
         assertThat(follower.onResponse(response, this::endOf)).isEqualTo(new RestartAt(50, false));
+        response = new LeaderResponse(EPOCH, 1, 30, 5, 90, 30, 0, Optional.empty());
+        assertThat(follower.onResponse(response, this::endOf)).isEqualTo(new Append());
     }
 
     @Test
     void truncationBelowTheHighWatermarkIsFlagged() {
         logOf(30, 25).epoch(5, 0);
         assertThat(diverging(5, 20)).isEqualTo(new TruncateTo(20, true));
+        assertThat(diverging(5, 25)).isEqualTo(new TruncateTo(25, false));
+        var response = new LeaderResponse(EPOCH, 1, 30, -1, 40, 25, 0, Optional.of(new EpochEnd(-1, 25)));
+        assertThat(follower.onResponse(response, this::endOf)).isEqualTo(new RestartAt(25, false));
+    }
+
+    /** The leader has offsets 10 to 29: epoch 3 up to 19, then epoch 5. */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # the follower's end and last epoch, then the diverging epoch and its end
+            20,  3,   ,
+            21,  3,  3, 20
+            15,  4,  3, 20
+            31,  5,  5, 30
+             9,  2,   ,
+            10,  2, -1, 10
+            30, -1,   ,
+            31, -1, -1, 10
+            """)
+    void r1LogsDivergeUnlessTheLeaderHasTheFollowersLastEpochUpToItsEnd(
+            long end, int lastEpoch, Integer epoch, Long epochEnd) {
+        EpochEnds leaders =
+                asked -> asked < 3 ? new EpochEnd(-1, 10) : asked < 5 ? new EpochEnd(3, 20) : new EpochEnd(5, 30);
+        assertThat(new FollowerLog(0, end, lastEpoch, end).divergence(10, 30, leaders))
+                .isEqualTo(epoch == null ? null : new EpochEnd(epoch, epochEnd));
+    }
+
+    @Test
+    void logEndMovesBackOnlyByATruncation() {
+        logOf(20, 20).follower.onLog(new FollowerLog(5, 20, 5, 20));
+        assertThatThrownBy(() -> follower.onLog(new FollowerLog(5, 19, 5, 19))).hasMessageContaining("decreased");
     }
 
     @Test
@@ -124,6 +164,8 @@ class FollowerStateTest {
         logOf(20, 0).epoch(5, 0);
         assertThat(follower.onResponse(leaderResponse(EPOCH, 1, 20, EPOCH + 1), this::endOf))
                 .isInstanceOf(Discard.class);
+        assertThat(follower.onResponse(leaderResponse(EPOCH, 1, 20, EPOCH), this::endOf))
+                .isEqualTo(new Append());
     }
 
     @Test

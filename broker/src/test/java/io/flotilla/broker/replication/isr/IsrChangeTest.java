@@ -1,8 +1,10 @@
 package io.flotilla.broker.replication.isr;
 
+import static io.flotilla.broker.replication.isr.LeaderFixture.EPOCH;
 import static io.flotilla.broker.replication.isr.LeaderFixture.LAG_MS_MAX;
 import static io.flotilla.broker.replication.isr.LeaderFixture.isr;
 import static io.flotilla.broker.replication.isr.LeaderFixture.leaderWith;
+import static io.flotilla.broker.replication.isr.LeaderFixture.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
@@ -80,6 +82,7 @@ class IsrChangeTest {
         IsrProposal first = leader.lastProposal();
         leader.outcome(ProposalOutcome.UNKNOWN).after(250);
         leader.state().onOutcome(first, ProposalOutcome.REFUSED, leader.nowNanos());
+        assertThat(leader.after(250).proposals()).isEqualTo(2);
         assertThat(leader.maximalIsr()).containsExactly(1, 2, 3);
     }
 
@@ -92,5 +95,25 @@ class IsrChangeTest {
                 .lost(3);
         assertThat(leader.lost(2).proposals()).isEqualTo(1);
         assertThat(leader.controllerAgrees().proposedIsr()).containsExactly(1);
+    }
+
+    /** A change of the topic's configs leaves the partition epoch as it is. */
+    @Test
+    void r4MetadataOfTheSamePartitionEpochAppliesButDoesNotEndTheChange() {
+        var leader = leaderWith(isr(1), 2, 0).fetchedBy(2, 0).appendedUpTo(10).fetchedBy(2, 4);
+
+        leader.state().onMetadata(new CommittedPartition(EPOCH, 0, replicas(), isr(1), 1), leader.nowNanos());
+
+        assertThat(leader.highWatermark()).isEqualTo(4);
+    }
+
+    @Test
+    void refusedProposalIsRepeatedAfterABackoffThatOnlyADeathCutsShort() {
+        var leader = leaderWith(isr(1, 2)).fetchedBy(2, 0).fetchedBy(3, 0).outcome(ProposalOutcome.REFUSED);
+        leader.state().onReplicaLost(2, 1); // an earlier incarnation
+        assertThat(leader.after(199).proposals()).isEqualTo(1);
+        assertThat(leader.after(1).proposals()).isEqualTo(2);
+        assertThat(leader.outcome(ProposalOutcome.REFUSED).lost(2).proposedIsr())
+                .containsExactly(1, 3);
     }
 }

@@ -132,6 +132,17 @@ final class LeaderFixture implements LastContactTimes {
         return this;
     }
 
+    /** Time passes without ticks, as it does while the leader needs none. */
+    LeaderFixture idleFor(long ms) {
+        nowNanos += ms * MS;
+        return this;
+    }
+
+    LeaderFixture controllerSilentFor(long ms) {
+        controllerHeardAtNanos = nowNanos - ms * MS;
+        return this;
+    }
+
     LeaderFixture controllerHeard() {
         controllerHeardAtNanos = nowNanos;
         return this;

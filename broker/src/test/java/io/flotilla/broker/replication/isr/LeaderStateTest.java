@@ -9,6 +9,7 @@ import static io.flotilla.broker.replication.isr.LeaderFixture.replica;
 import static io.flotilla.broker.replication.isr.LeaderFixture.replicas;
 import static io.flotilla.broker.replication.isr.LeaderFixture.report;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -52,8 +53,10 @@ class LeaderStateTest {
         assertThat(leader.state().onEpochSeen(EPOCH)).isEqualTo(EpochComparison.CURRENT);
         assertThat(leader.state().onEpochSeen(EPOCH - 1)).isEqualTo(EpochComparison.STALE);
         assertThat(leader.mayWrite()).isEqualTo(WriteStatus.WRITABLE);
+        assertThat(leader.state().isDeposed()).isFalse();
         assertThat(leader.state().onEpochSeen(EPOCH + 1)).isEqualTo(EpochComparison.NEWER);
         assertThat(leader.mayWrite()).isEqualTo(WriteStatus.DEPOSED);
+        assertThat(leader.state().isDeposed()).isTrue();
     }
 
     @Test
@@ -86,7 +89,56 @@ class LeaderStateTest {
         var leader = leaderWith(isr(1, 2)).appendedUpTo(10).fetched(new ReplicaReport(2, 102, 42, 5, 6, 0));
         assertThat(leader.state().onReport(new ReplicaReport(2, 102, 42, 4, 9, 0), leader.nowNanos()))
                 .isEqualTo(ReportStatus.LATE);
+        assertThat(leader.state().onFetch(new ReplicaReport(2, 102, 42, 4, 9, 0), leader.nowNanos()))
+                .isEqualTo(ReportStatus.LATE);
         assertThat(leader.state().reportedBy(2)).isEqualTo(6);
+    }
+
+    @Test
+    void reportBetweenFetchesMovesTheWatermark() {
+        var leader = leaderWith(isr(1, 2)).appendedUpTo(10).fetchedBy(2, 4);
+        assertThat(leader.state().onReport(report(2, 9), leader.nowNanos())).isEqualTo(ReportStatus.ACCEPTED);
+        assertThat(leader.highWatermark()).isEqualTo(9);
+    }
+
+    @Test
+    void r8RemovedReplicaIsForgotten() {
+        var leader = leaderWith(isr(1, 2)).fetchedBy(2, 0);
+        leader.metadataShows(List.of(replica(1), replica(2)), isr(1, 2), 2);
+        assertThat(leader.state().validate(report(3, 0))).isEqualTo(ReportStatus.UNKNOWN_REPLICA);
+        assertThat(leader.fetchedBy(3, 0).proposals()).isZero();
+    }
+
+    @Test
+    void leaderTellsItsOffsetsAndTheLagOfTheFollowersThatHaveReported() {
+        var leader = leaderWith(isr(1, 2, 3), 2, 4).appendedUnsyncedUpTo(10).syncedUpTo(8);
+        assertThat(leader.state())
+                .returns(4L, LeaderState::epochStart)
+                .returns(10L, LeaderState::logEnd)
+                .returns(8L, LeaderState::ownReported)
+                .returns(8L, state -> state.reportedBy(1))
+                .returns(0L, LeaderState::followerLagMax);
+        assertThat(leader.fetchedBy(2, 7).state().followerLagMax()).isEqualTo(3);
+        assertThat(leader.fetchedBy(3, 5).state().followerLagMax()).isEqualTo(5);
+    }
+
+    @Test
+    void offsetsThatWouldCommitMissingRecordsBreakAnInvariant() {
+        var leader = leaderWith(isr(1, 2)).appendedUpTo(10);
+        var nextEpoch = new CommittedPartition(EPOCH + 1, 1, replicas(), isr(1), 1);
+        assertThatThrownBy(() -> leader.appendedUnsyncedUpTo(9)).hasMessageContaining("decreased");
+        assertThatThrownBy(() -> leader.syncedUpTo(11)).hasMessageContaining("exceeds the log end");
+        assertThatThrownBy(() -> new LeaderStart(1, 100, 10, 10, 11)).hasMessageContaining("high watermark 11");
+        assertThatThrownBy(() -> leaderWith(isr(1), 0, 0)).hasMessageContaining("minIsr 0");
+        assertThatThrownBy(() -> leader.state().onMetadata(nextEpoch, leader.nowNanos()))
+                .hasMessageContaining("leader epoch 8");
+    }
+
+    @Test
+    void orderOfTheIsrCausesNoProposal() {
+        var committed = new CommittedPartition(EPOCH, 0, replicas(), isr(3, 1, 2), 2);
+        var leader = new LeaderFixture(committed, new LeaderStart(2, 102, 0, 0, 0));
+        assertThat(leader.fetchedBy(1, 0).fetchedBy(3, 0).proposals()).isZero();
     }
 
     @Test
@@ -155,6 +207,26 @@ class LeaderStateTest {
         leader.appendedUpTo(11).fetchedBy(2, 11).after(LAG_MS_MAX - 250);
         assertThat(leader.proposals()).isZero();
         assertThat(leader.after(250).proposedIsr()).containsExactly(1, 2);
+    }
+
+    @Test
+    void r17LagCountsFromTheAppendThatEndsATimeWithoutTicks() {
+        var leader = leaderWith(isr(1, 2)).appendedUpTo(10).fetchedBy(2, 10).idleFor(60_000);
+        assertThat(leader.appendedUpTo(11).after(LAG_MS_MAX - 1).proposals()).isZero();
+        assertThat(leader.after(1).proposedIsr()).containsExactly(1);
+    }
+
+    @Test
+    void r17LagCountsFromTheLastFetchAtTheLogEnd() {
+        var leader = leaderWith(isr(1, 2)).appendedUpTo(10).after(100).fetchedBy(2, 10);
+        assertThat(leader.appendedUpTo(11).after(LAG_MS_MAX - 1).proposals()).isZero();
+        assertThat(leader.after(1).proposedIsr()).containsExactly(1);
+    }
+
+    @Test
+    void r17TimeBeforeALeadersFirstAppendIsNoSlowFsync() {
+        var leader = leaderWith(isr(1, 2), 2, 10).fetchedBy(2, 10).after(2 * LAG_MS_MAX);
+        assertThat(leader.appendedUnsyncedUpTo(11).fetchedBy(2, 11).proposals()).isZero();
     }
 
     @Test
@@ -229,6 +301,12 @@ class LeaderStateTest {
         var leader = leaderWith(isr(1, 2)).fetchedBy(2, 0).fetched(new ReplicaReport(3, 777, 43, 1, 0, 0));
         assertThat(leader.lastProposal().isr())
                 .containsExactly(new IsrMember(1, 100), new IsrMember(2, 102), new IsrMember(3, 777));
+        assertThat(leader.state().followerBrokerEpoch(3)).isEqualTo(777);
+    }
+
+    @Test
+    void r5ProposalCarriesTheRegisteredEpochOfAMemberThatHasNotFetched() {
+        assertThat(leaderWith(isr(1, 2)).fetchedBy(3, 0).lastProposal().isr()).contains(new IsrMember(2, 102));
     }
 
     @Test
@@ -319,6 +397,27 @@ class LeaderStateTest {
         }
         assertThat(heldMs).isBetween(50, 750);
         assertThat(leader.proposals()).isZero();
+    }
+
+    @Test
+    void r3WatermarkNeverWaitsForAFollowerThatDoesNotFetch() {
+        var leader = leaderWith(isr(1, 2));
+        for (int end = 1; end <= 20; end++) {
+            assertThat(leader.after(100).appendedUpTo(end).fetchedBy(2, end).highWatermark())
+                    .isEqualTo(end);
+        }
+    }
+
+    @Test
+    void r3WatermarkWaitsOnlyAfterAFollowerHasTrailedForAWhileAndThenMovesOnWithoutAReport() {
+        var leader = leaderWith(isr(1, 2)).fetchedBy(2, 0).idleFor(60_000);
+        for (int end = 1; end <= 3; end++) {
+            leader.appendedUpTo(end).fetchedBy(2, end).fetchedBy(3, end - 1);
+            assertThat(leader.highWatermark()).isEqualTo(end);
+            leader.after(250);
+        }
+        assertThat(leader.appendedUpTo(4).fetchedBy(2, 4).highWatermark()).isEqualTo(3);
+        assertThat(leader.after(LAG_MS_MAX / 4).highWatermark()).isEqualTo(4);
     }
 
     @Test

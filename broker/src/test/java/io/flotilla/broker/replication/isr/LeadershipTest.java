@@ -24,6 +24,20 @@ class LeadershipTest {
     }
 
     @Test
+    void r13MessagesForOtherPartitionsCountAsContactWithAFollowerThatHasFetched() {
+        var leader = leaderWith(isr(1, 2)).streaming(2).after(SESSION_MS);
+        assertThat(leader.mayWrite()).isEqualTo(WriteStatus.ISOLATED);
+        assertThat(leader.fetchedBy(2, 0).after(SESSION_MS).mayWrite()).isEqualTo(WriteStatus.WRITABLE);
+    }
+
+    @Test
+    void r13NewLeaderHasASessionTimeoutToHearFromItsFollowers() {
+        var leader = leaderWith(isr(1, 2)).controllerSilentFor(SESSION_MS);
+        assertThat(leader.after(SESSION_MS - 1).mayWrite()).isEqualTo(WriteStatus.WRITABLE);
+        assertThat(leader.after(1).mayWrite()).isEqualTo(WriteStatus.ISOLATED);
+    }
+
+    @Test
     void r13ContactWithTheControllerPreventsIsolation() {
         var leader = leaderWith(isr(1, 2, 3)).after(SESSION_MS).controllerHeard();
         assertThat(leader.mayWrite()).isEqualTo(WriteStatus.WRITABLE);
@@ -86,6 +100,7 @@ class LeadershipTest {
         assertThat(leader.lastProposal().resign()).isTrue();
         assertThat(leader.after(SESSION_MS - 250).mayWrite()).isEqualTo(WriteStatus.DRAINING);
         assertThat(leader.after(250).fetchedBy(2, 0).mayWrite()).isEqualTo(WriteStatus.WRITABLE);
+        assertThat(leader.controllerHeard().mayWrite()).isEqualTo(WriteStatus.DRAINING);
     }
 
     @Test
@@ -124,6 +139,15 @@ class LeadershipTest {
         assertThat(leader.state().isReadRoundConfirmed(round)).isFalse();
         leader.sawRound(3, 0, round);
         assertThat(leader.state().isReadRoundConfirmed(round)).isTrue();
+    }
+
+    @Test
+    void r15RoundIsSentUntilEveryIsrMemberHasResponded() {
+        var leader = leaderWith(isr(1, 2, 3));
+        long round = leader.queryEndOffset();
+        assertThat(leader.state().round()).isEqualTo(round);
+        assertThat(leader.sawRound(2, 0, round).state().awaitsFollower()).isTrue();
+        assertThat(leader.sawRound(3, 0, round).state().awaitsFollower()).isFalse();
     }
 
     @Test
@@ -176,5 +200,20 @@ class LeadershipTest {
         var queried = leaderWith(isr(1, 2));
         queried.queryEndOffset();
         assertThat(queried.state().needsTicks()).isTrue();
+    }
+
+    @Test
+    void replicaOutsideTheIsrNeedsTicksWhileItMayJoin() {
+        var leader = leaderWith(isr(1, 2)).ineligible(3).fetchedBy(3, 0);
+        assertThat(leader.state().needsTicks()).isTrue();
+        assertThat(leader.lost(3).state().needsTicks()).isFalse();
+    }
+
+    @Test
+    void reportOfAnIsrMemberCallsForADecisionOnlyDuringADrain() {
+        var leader = leaderWith(isr(1, 2));
+        assertThat(leader.state().mayProposeAfterReport(3)).isTrue();
+        assertThat(leader.state().mayProposeAfterReport(2)).isFalse();
+        assertThat(leader.drains().state().mayProposeAfterReport(2)).isTrue();
     }
 }
