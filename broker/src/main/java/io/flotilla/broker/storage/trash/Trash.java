@@ -401,25 +401,24 @@ public final class Trash {
         }
     }
 
-    /** As {@code df} computes it. A disk that cannot tell has none. */
-    private boolean hasRoom() {
+    /**
+     * True if the disk cannot tell: an eviction cannot be undone, and the next poll asks again.
+     *
+     * @param spared whether only a nearly full disk has none
+     */
+    private boolean hasRoom(boolean spared) {
         try {
-            double used = (double) disk.usedBytes();
-            return !isNearlyFull()
-                    && used < USED_SHARE_MAX * (used + (double) disk.freeBytes())
-                    && !disk.inodes().areScarce();
+            return !isNearlyFull() && (spared || !isMostlyUsed());
         } catch (DiskException e) {
-            return false;
+            return true;
         }
     }
 
-    /** @param spared whether only a nearly full disk has none */
-    private boolean hasRoom(boolean spared) {
-        try {
-            return spared ? !isNearlyFull() : hasRoom();
-        } catch (DiskException e) {
-            return false;
-        }
+    /** As {@code df} computes it. */
+    private boolean isMostlyUsed() {
+        double used = (double) disk.usedBytes();
+        return used >= USED_SHARE_MAX * (used + (double) disk.freeBytes())
+                || disk.inodes().areScarce();
     }
 
     private boolean isNearlyFull() {

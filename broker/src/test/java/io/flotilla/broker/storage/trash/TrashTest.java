@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.broker.storage.ForwardingDisk;
 import io.flotilla.broker.storage.file.DirectoryHealth;
 import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.model.disk.DiskException;
@@ -174,6 +175,25 @@ class TrashTest {
         assertThatThrownBy(() -> trash.release(trash.entries().firstKey(), Map.of()))
                 .isInstanceOf(DiskException.class);
         assertThat(entries()).contains("a");
+    }
+
+    @Test
+    void failedQueryOfTheFreeSpaceEvictsNothingAndRemovalsAreStillKept() {
+        deleteTopics("a");
+        var unmeasurable = new ForwardingDisk(disk) {
+            @Override
+            public long freeBytes() {
+                throw new DiskException(DiskException.Kind.IO, "statvfs timed out");
+            }
+        };
+        trash = Trash.load(unmeasurable, health, RESERVE_BYTES);
+        trash.makeRoom();
+        trash.setPolicy(new Trash.Policy(clock, topic -> DAY_MS));
+        trash.makeRoom();
+
+        deleteTopics("b");
+
+        assertThat(entries()).containsExactly("a", "b");
     }
 
     @Test
