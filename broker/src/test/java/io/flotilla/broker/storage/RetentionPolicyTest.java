@@ -42,6 +42,11 @@ class RetentionPolicyTest {
     }
 
     @Test
+    void timestampZeroExpiresLikeAnyOther() {
+        assertThat(new RetentionPolicy(500, NONE, 0).isExpired(0, 501)).isTrue();
+    }
+
+    @Test
     void activeSegmentExpiresToo() {
         assertThat(start(500, NONE, 30, 3_501)).isEqualTo(30);
         assertThat(start(0, NONE, 30, 3_001)).isEqualTo(30);

@@ -38,6 +38,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -113,6 +114,119 @@ class ShareRetentionTest {
                 .isFalse();
         assertThat(log.shareRetention().isFullFor(new CallContext("User:alice", id, "", "CLIENT", Long.MAX_VALUE, "")))
                 .isTrue();
+    }
+
+    @Test
+    void redriveMayExceedTheLimitByLessThanAQuarter() {
+        append(10, 0);
+        long size = log.view().sizeBytes();
+        var redrive = new CallContext(
+                "User:alice", Queues.REDRIVE_CLIENT_ID, "", BrokerRegistration.INTERNAL_LISTENER, Long.MAX_VALUE, "");
+
+        configure("partition.max.bytes", Long.toString(size + 1));
+        assertThat(log.shareRetention().rejectsProducers()).isFalse();
+        configure("partition.max.bytes", Long.toString(size * 4 / 5 + 4));
+        assertThat(log.shareRetention().isFullFor(redrive)).isFalse();
+        configure("partition.max.bytes", Long.toString(size * 4 / 5));
+        assertThat(log.shareRetention().isFullFor(redrive)).isTrue();
+    }
+
+    @Test
+    void finishedRecordsInRemoteStorageCountUpToHalfOfTheLimit() {
+        append(10, 0);
+        var retention = log.shareRetention();
+        long local = log.view().sizeBytes();
+        long pending = local / 2;
+        assertThat(retention.discountsRemote()).isFalse();
+
+        retention.setRemote(true, 25, 32_000 - pending, 0);
+        assertThat(retention.discountsRemote()).isFalse();
+        assertThat(retention.sizeBytes()).isEqualTo(32_000);
+
+        retention.setRemote(true, 25, 32_001 - pending, 0);
+        assertThat(retention.discountsRemote()).isTrue();
+        assertThat(retention.sizeBytes()).isEqualTo(local);
+
+        retention.setRemote(true, 25, 90_000, 20_000);
+        assertThat(retention.sizeBytes()).isEqualTo(20_000 + pending);
+
+        configure("retention.share.groups", "");
+        assertThat(retention.sizeBytes()).isEqualTo(90_000 + pending);
+    }
+
+    @Test
+    void localCopiesOfUploadedRecordsTakeHalfOfTheRoomThatUnfinishedOnesLeave() {
+        append(40, 0);
+        var retention = log.shareRetention();
+        long end = log.logEnd();
+        long second = log.view().extents().get(1).baseOffset();
+        long unfinished = 2 * log.view().sizeBytes() - 64_000;
+        log.advanceLogStart(1);
+
+        retention.setRemote(true, 0, 0, 0);
+        assertThat(retention.localStartForSpace(log.view(), end)).isOne();
+        retention.setRemote(true, end, 90_000, unfinished);
+        assertThat(retention.localStartForSpace(log.view(), end)).isOne();
+        retention.setRemote(true, end, 90_000, unfinished - 2);
+        assertThat(retention.localStartForSpace(log.view(), end)).isEqualTo(second);
+        assertThat(retention.localStartForSpace(log.view(), second)).isEqualTo(second);
+        assertThat(retention.localStartForSpace(log.view(), second - 1)).isOne();
+    }
+
+    @Test
+    void cleanerRemovesWhatExceedsHalfOfTheLimitOrRetentionBytesUnlessTheLogIsTiered() {
+        append(40, 0);
+        var retention = log.shareRetention();
+        long size = log.view().sizeBytes();
+        assertThat(retention.excessBytes()).isEqualTo(size - 32_000);
+
+        configure("retention.bytes", "1000");
+        assertThat(retention.excessBytes()).isEqualTo(size - log.config().segmentBytes() - 1_000);
+
+        retention.setRemote(true, 0, 0, 0);
+        assertThat(retention.excessBytes()).isZero();
+    }
+
+    @Test
+    void parkedRetentionLetsOffsetsReopenButNotFinish() {
+        append(4, 0);
+        finishAllBut(List.of(7L));
+        log.parkRetention(new CompletableFuture<>());
+
+        finishAllBut(List.of(3L));
+
+        assertThat(List.of(3L, 7L)).noneMatch(log.shareRetention().finished()::contains);
+        assertThat(log.shareRetention().lastReported().contains(7)).isTrue();
+    }
+
+    @Test
+    void lastReportIsKnownOnlyIfItIsCompleteAndOfThisLeadership() {
+        append(4, 0);
+        var retention = log.shareRetention();
+        retention.update(FinishedOffsets.ALL, List.of(new Progress("jobs", 0, 1)), 1, 10);
+        retention.setRemote(true, 5, 1_000, 0);
+        assertThat(retention.lastReported().end()).isEqualTo(10);
+
+        retention.setRemote(true, 0, 0, 0);
+        assertThat(retention.lastReported()).isNull();
+
+        retention.update(FinishedOffsets.ALL, List.of(), 1, 10);
+        assertThat(retention.lastReported()).isNull();
+    }
+
+    @Test
+    void logWithoutGroupsWaitsForNoneAndIsNotShortenedForSpace() {
+        List<List<String>> announced = new ArrayList<>();
+        log.shareRetention().onRetained(() -> announced.add(log.shareRetention().groups()));
+        configure("retention.share.groups", "audit");
+        configure("retention.share.groups", "");
+        append(40, 0);
+        log.advanceLogStart(1);
+
+        assertThat(announced).containsExactly(List.of("audit"));
+        assertThat(log.shareRetention().finished().contains(log.logEnd())).isTrue();
+        assertThat(log.shareRetention().bytesMax()).isEqualTo(64_000);
+        assertThat(retentionStart()).isOne();
     }
 
     @Test
