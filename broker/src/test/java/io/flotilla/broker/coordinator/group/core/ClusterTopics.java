@@ -10,6 +10,7 @@ import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Replica;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicMirror;
+import io.flotilla.model.image.TopicRestore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -43,8 +44,18 @@ final class ClusterTopics {
         return put(named(name).orElseThrow().withMirror(Optional.of(state)), 0);
     }
 
+    ClusterTopics restore(String name, boolean complete) {
+        return put(named(name).orElseThrow().withRestore(new TopicRestore("nightly", id(name), complete)), 0);
+    }
+
     ClusterTopics delete(String name) {
         return become(image.withTopics(image.topics().without(id(name))));
+    }
+
+    /** Deletes the topic and creates it again within one image. */
+    ClusterTopics recreate(String name, int partitions) {
+        image = image.withTopics(image.topics().without(id(name)));
+        return create(name, partitions);
     }
 
     ClusterTopics atFeatureLevel(int level) {

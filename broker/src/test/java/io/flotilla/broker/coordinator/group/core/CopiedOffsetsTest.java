@@ -67,16 +67,57 @@ class CopiedOffsetsTest {
         assertThat(group.after(TimeUnit.DAYS.toMillis(2)).core().snapshot()).isEmpty();
     }
 
+    @Test
+    void deletionInTheSourceRemovesACopyButNotALocalCommit() {
+        assertThat(copy(-1, -1).records()).isEmpty();
+        copy(0, -1);
+        assertThat(group.committed("orders", 0)).isZero();
+        copy(-1, 0, true);
+        assertThat(group.committed("orders", 0)).isEqualTo(-1);
+
+        group.commits("", 0, GroupFixture.offset("orders", 0, 20));
+        copy(20, 20);
+        copy(-1, 20, true);
+        assertThat(group.committed("orders", 0)).isEqualTo(20);
+    }
+
+    @Test
+    void resetToZeroInTheSourceIsFollowed() {
+        copy(10, -1);
+        copy(0, 10);
+
+        assertThat(group.committed("orders", 0)).isZero();
+    }
+
+    @Test
+    void copyThatCannotBeStoredIsRejected() {
+        group.failOverTo(GroupQuota.of(0, 0, Long.MAX_VALUE));
+        assertThat(GroupFixture.rejection(copy(10, -1)).message()).contains("max.groups");
+        group.failOverTo(GroupQuota.of(1, 0, 0));
+        assertThat(GroupFixture.rejection(copy(10, -1)).message()).contains("offsets.max.bytes");
+
+        var missing = CopiedOffset.newBuilder()
+                .setTopicId(Ids.bytes(group.topics.id("orders")))
+                .setPartition(3);
+        assertThat(GroupFixture.code(group.core().copy(GroupFixture.GROUP, List.of(missing.build()), group.now())))
+                .isEqualTo("UNKNOWN_TOPIC_OR_PARTITION");
+    }
+
     private void setPromoted(boolean promoted) {
         group.topics.mirror("orders", promoted);
         group.topicsChanged();
     }
 
     private Decision<?> copy(long offset, long previous) {
+        return copy(offset, previous, false);
+    }
+
+    private Decision<?> copy(long offset, long previous, boolean delete) {
         var copy = CopiedOffset.newBuilder()
                 .setTopicId(Ids.bytes(group.topics.id("orders")))
                 .setOffset(offset)
                 .setPreviousOffset(previous)
+                .setDelete(delete)
                 .build();
         var decision = group.core().copy(GroupFixture.GROUP, List.of(copy), group.now());
         group.log.addAll(decision.records());

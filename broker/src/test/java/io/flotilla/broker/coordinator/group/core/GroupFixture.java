@@ -6,6 +6,7 @@ import io.flotilla.broker.coordinator.group.core.Decision.Accepted;
 import io.flotilla.broker.coordinator.group.core.Decision.Rejected;
 import io.flotilla.broker.coordinator.group.core.assignor.Assignor;
 import io.flotilla.broker.coordinator.group.core.classic.ClassicResponse;
+import io.flotilla.broker.coordinator.group.core.classic.ClassicSettings;
 import io.flotilla.broker.coordinator.group.core.request.Assignment;
 import io.flotilla.broker.coordinator.group.core.request.FetchedOffset;
 import io.flotilla.broker.coordinator.group.core.request.GroupDescription;
@@ -62,6 +63,11 @@ final class GroupFixture {
     }
 
     static GroupSettings withoutDelay() {
+        return settings(0, ClassicSettings.DEFAULTS);
+    }
+
+    /** The defaults otherwise, but for at most five members with server-side assignment. */
+    static GroupSettings settings(int initialRebalanceDelayMs, ClassicSettings classic) {
         GroupSettings some = GroupSettings.defaults();
         return new GroupSettings(
                 some.sessionTimeoutMs(),
@@ -69,12 +75,12 @@ final class GroupFixture {
                 some.sessionTimeoutMsMin(),
                 some.sessionTimeoutMsMax(),
                 some.heartbeatIntervalMs(),
-                0,
+                initialRebalanceDelayMs,
                 5,
                 some.offsetMetadataBytesMax(),
                 some.offsetsRetentionMs(),
                 some.offsetsRetentionCheckIntervalMs(),
-                some.classic());
+                classic);
     }
 
     static List<Assignor> assignors() {
@@ -164,6 +170,21 @@ final class GroupFixture {
                 join.rack(),
                 join.subscription(),
                 join.assignor(),
+                join.sessionTimeoutMs(),
+                join.rebalanceTimeoutMs(),
+                join.owned(),
+                join.peer());
+    }
+
+    static JoinParams preferring(JoinParams join, String assignor, Optional<String> rack) {
+        return new JoinParams(
+                join.group(),
+                join.memberId(),
+                join.memberEpoch(),
+                join.instanceId(),
+                rack,
+                join.subscription(),
+                assignor,
                 join.sessionTimeoutMs(),
                 join.rebalanceTimeoutMs(),
                 join.owned(),
@@ -286,6 +307,27 @@ final class GroupFixture {
     static FlotillaError rejection(Decision<?> decision) {
         assertThat(decision.result()).isInstanceOf(Rejected.class);
         return ((Rejected<?>) decision.result()).error();
+    }
+
+    static <R> R accepted(Decision<R> decision) {
+        assertThat(decision.result()).isInstanceOf(Accepted.class);
+        return ((Accepted<R>) decision.result()).value();
+    }
+
+    /** The error code of the whole request; empty if it is accepted. */
+    static String code(Decision<?> decision) {
+        return decision.result() instanceof Rejected<?> rejected
+                ? rejected.error().code().name()
+                : "";
+    }
+
+    /** The error code of each entry; empty for one that succeeded. */
+    static List<String> codes(Decision<List<OffsetResult>> decision) {
+        return accepted(decision).stream().map(result -> code(result.error())).toList();
+    }
+
+    static String code(Optional<FlotillaError> error) {
+        return error.map(present -> present.code().name()).orElse("");
     }
 
     /** Decodes records to text, for comparison. */

@@ -150,6 +150,35 @@ class GroupQuotaTest {
         assertThat(join("restarted", "orders").result()).isInstanceOf(Decision.Accepted.class);
     }
 
+    @Test
+    void failoverChargesWhatTheOldCoordinatorReleases() {
+        GroupQuota quota = GroupQuota.unlimited();
+        group.failOverTo(quota).commits("", 0, offset("orders", 0, 1));
+        group.joins("a", "orders");
+        group.settle();
+        long memberBytes = quota.memberBytes().used();
+        assertThat(memberBytes).isBetween(MEMBER_BYTES + 3L * PARTITION_BYTES, MEMBER_BYTES + 4L * PARTITION_BYTES);
+
+        group.core().release();
+        group.failOverTo(quota);
+
+        assertThat(List.of(
+                        quota.groups().used(),
+                        quota.memberBytes().used(),
+                        quota.offsetBytes().used()))
+                .containsExactly(1L, memberBytes, (long) OFFSET_BYTES);
+    }
+
+    @Test
+    void memberReconnectsToAFullCoordinatorButNoMemberIsAdded() {
+        long oneMember = MEMBER_BYTES + 4 * PARTITION_BYTES;
+        group.joins("a", "orders");
+        group.settle().failOverTo(GroupQuota.of(ANY, oneMember, ANY));
+
+        assertThat(GroupFixture.code(join("a", "orders"))).isEmpty();
+        assertRejected(join("b", "orders"), "members.max.bytes");
+    }
+
     private Decision<Assignment> join(String member, String... topics) {
         return group.core().join(group.joinParams(member, 0, topics), group.now());
     }

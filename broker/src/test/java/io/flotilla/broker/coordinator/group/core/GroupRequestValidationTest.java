@@ -4,8 +4,11 @@ import static io.flotilla.broker.coordinator.group.core.GroupFixture.matching;
 import static io.flotilla.broker.coordinator.group.core.GroupFixture.names;
 import static io.flotilla.broker.coordinator.group.core.GroupFixture.rejection;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.flotilla.broker.coordinator.group.core.classic.ClassicSettings;
 import io.flotilla.broker.coordinator.group.core.request.JoinParams;
+import io.flotilla.broker.coordinator.group.core.request.OffsetCommit;
 import io.flotilla.broker.coordinator.group.core.request.Subscription;
 import io.flotilla.broker.coordinator.group.core.request.TopicPartitions;
 import io.flotilla.model.error.ErrorCode;
@@ -14,7 +17,10 @@ import io.flotilla.model.error.Outcome;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class GroupRequestValidationTest {
     private final GroupFixture group = GroupFixture.create();
@@ -117,6 +123,102 @@ class GroupRequestValidationTest {
                         .code())
                 .isEqualTo(ErrorCode.GROUP_MAX_SIZE_REACHED);
         group.joins("m4", "orders");
+    }
+
+    @Test
+    void optionalIdsMustNotBeEmptyAndTheEpochNotNegative() {
+        assertThat(Stream.of(
+                                GroupFixture.asInstance(group.joinParams("a", 0, "orders"), ""),
+                                GroupFixture.preferring(group.joinParams("a", 0, "orders"), "", Optional.of("")),
+                                group.joinParams("a", -1, "orders"))
+                        .map(join -> GroupFixture.code(group.core().join(join, group.now()))))
+                .containsOnly("INVALID_REQUEST");
+    }
+
+    @Test
+    void valuesAtTheLimitsAreAccepted() {
+        for (int timeoutMs : new int[] {6_000, 60_000}) {
+            var join = new JoinParams(
+                    "g".repeat(1_024),
+                    "m".repeat(32_767),
+                    0,
+                    Optional.empty(),
+                    Optional.empty(),
+                    names("orders"),
+                    "",
+                    timeoutMs,
+                    0,
+                    List.of(),
+                    new JoinParams.Peer(1, "", ""));
+            assertThat(GroupFixture.accepted(group.core().join(join, group.now()))
+                            .sessionTimeoutMs())
+                    .isEqualTo(timeoutMs);
+        }
+        assertThat(GroupRequestValidation.offsetCount(10_000)).isEmpty();
+        assertThat(GroupRequestValidation.regex("a".repeat(8_192))).isEmpty();
+    }
+
+    @Test
+    void onlyKafkaClientsCommitUnderTheEmptyGroupId() {
+        var offsets = List.of(GroupFixture.offset("orders", 0, 1));
+
+        assertThat(GroupFixture.code(group.core().commit(new OffsetCommit("", "", 0, offsets), group.now())))
+                .isEqualTo("INVALID_GROUP_ID");
+        assertThat(GroupFixture.codes(
+                        group.core().commit(OffsetCommit.ofKafka("", "", Optional.empty(), -1, offsets), group.now())))
+                .containsExactly("");
+    }
+
+    @Test
+    void resetAndCopyNeedAnOffset() {
+        assertThat(GroupFixture.code(group.core().reset("g", List.of(), group.now())))
+                .isEqualTo("INVALID_REQUEST");
+        assertThat(GroupFixture.code(group.core().copy("g", List.of(), group.now())))
+                .isEqualTo("INVALID_REQUEST");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "2, 2, 2, 1, 0, 1, 0, 1, 1,",
+        "2, 0, 2, 1, 0, 1, 0, 1, 1, session timeout range",
+        "2, 3, 4, 1, 0, 1, 0, 1, 1, outside its range",
+        "2, 2, 2, 0, 0, 1, 0, 1, 1, heartbeat interval",
+        "2, 2, 2, 2, 0, 1, 0, 1, 1, heartbeat interval",
+        "2, 2, 2, 1, -1, 1, 0, 1, 1, initial rebalance delay",
+        "2, 2, 2, 1, 0, 0, 0, 1, 1, members",
+        "2, 2, 2, 1, 0, 1, -1, 1, 1, offset metadata",
+        "2, 2, 2, 1, 0, 1, 0, 0, 1, offsets retention",
+        "2, 2, 2, 1, 0, 1, 0, 1, 0, offsets retention"
+    })
+    void settingsOutsideTheirRangesAreRejected(
+            int sessionMs,
+            int minMs,
+            int maxMs,
+            int heartbeatMs,
+            int delayMs,
+            int members,
+            int metadata,
+            long retentionMs,
+            long checkMs,
+            String defect) {
+        var settings = assertThatCode(() -> new GroupSettings(
+                sessionMs,
+                sessionMs,
+                minMs,
+                maxMs,
+                heartbeatMs,
+                delayMs,
+                members,
+                metadata,
+                retentionMs,
+                checkMs,
+                ClassicSettings.DEFAULTS));
+
+        if (defect == null) {
+            settings.doesNotThrowAnyException();
+        } else {
+            settings.hasMessageContaining(defect);
+        }
     }
 
     private FlotillaError joinError(

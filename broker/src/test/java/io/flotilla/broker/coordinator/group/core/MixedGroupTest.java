@@ -12,7 +12,9 @@ import io.flotilla.broker.coordinator.group.core.classic.ClassicSync;
 import io.flotilla.broker.coordinator.group.core.classic.ConsumerProtocol;
 import io.flotilla.broker.coordinator.group.core.classic.MemberIdentity;
 import io.flotilla.broker.coordinator.group.core.request.Assignment;
+import io.flotilla.broker.coordinator.group.core.request.GroupDescription;
 import io.flotilla.broker.coordinator.group.core.request.GroupState;
+import io.flotilla.broker.coordinator.group.core.request.TopicPartitions;
 import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -24,6 +26,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Classic members and native ones share the two partitions of bills. Members named pod-* are static. */
 class MixedGroupTest {
@@ -188,6 +192,7 @@ class MixedGroupTest {
             group.failOver().failOverTo(quota);
 
             assertThat(sync("a", Map.of())).as("after %d records", size).isEqualTo(BOTH);
+            assertThat(heartbeat("a")).as("after %d records", size).isEmpty();
             group.after(SESSION_MS);
             assertThat(group.state()).isEqualTo(GroupState.EMPTY);
             assertThat(quota.memberBytes().used()).isZero();
@@ -203,6 +208,124 @@ class MixedGroupTest {
                 .isEmpty();
         assertThat(ConsumerProtocol.subscription(hex("0001000000007fffffff"))).isEmpty();
         assertThat(ConsumerProtocol.subscription(ByteString.EMPTY)).isEmpty();
+    }
+
+    @Test
+    void memberThatTheLeaderGaveNoAssignmentDoesNotPreventTheUpgrade() {
+        assertThat(ConsumerProtocol.plainPartitions(ByteString.EMPTY).orElseThrow())
+                .isEmpty();
+    }
+
+    @Test
+    void classicGroupIsDescribedFromItsMembersSubscriptionsAndAssignments() {
+        group.commits("", 0, GroupFixture.offset("orders", 0, 5), GroupFixture.offset("bills", 0, 5));
+        classicGroup("a", NONE, assignment(BOTH));
+
+        GroupDescription.Member member = group.described().members().getFirst();
+        assertThat(member.subscription()).isEqualTo(GroupFixture.names("bills"));
+        assertThat(member.assigned()).containsExactly(new TopicPartitions("bills", group.topics.id("bills"), BOTH));
+        var named = List.of(GroupFixture.partitions("orders", 0), GroupFixture.partitions("bills", 0));
+        assertThat(GroupFixture.codes(group.core().deleteOffsets(GroupFixture.GROUP, named)))
+                .containsExactly("", "GROUP_SUBSCRIBED_TO_TOPIC");
+    }
+
+    @Test
+    void upgradeRaisesTheEpochAboveTheGenerationAndKeepsTheInstanceIdInUse() {
+        classicGroup("pod-a", NONE, assignment(BOTH));
+        join("pod-a", "", NONE);
+        sync("pod-a", Map.of("pod-a", assignment(BOTH)));
+
+        long stream = group.joins("n", "orders");
+
+        assertThat(group.epoch(stream)).isGreaterThan(generations.get("pod-a"));
+        assertThat(group.described().members())
+                .extracting(GroupDescription.Member::connected)
+                .containsOnly(true);
+        assertThat(heartbeat("pod-a")).as("its partitions do not change").isEmpty();
+    }
+
+    @Test
+    void anAdminClientRemovesAStaticMemberByItsInstanceId() {
+        classicGroup("pod-a", NONE, assignment(BOTH));
+        long stream = group.joins("n", "bills");
+        var named = List.of(identity("pod-old"), identity("x"), new MemberIdentity("", Optional.of("pod")));
+
+        var errors =
+                GroupFixture.accepted(group.apply(group.core().leaveClassic(GroupFixture.GROUP, named, group.now())));
+
+        assertThat(errors).map(GroupFixture::code).containsExactly("FENCED_INSTANCE_ID", "UNKNOWN_MEMBER_ID", "");
+        assertThat(group.settle().assigned(stream)).isEqualTo("bills[0, 1]");
+    }
+
+    @Test
+    void classicRequestsNeedTheGenerationOfAClassicMember() {
+        classicGroup("a", NONE, assignment(BOTH));
+        generations.put("n", group.epoch(group.joins("n", "bills")));
+        generations.put("a", 0);
+        var stale = new ClassicSync(identity("a"), 0, Optional.empty(), Optional.empty(), Map.of());
+
+        assertThat(heartbeat("n")).contains(ErrorCode.UNKNOWN_MEMBER_ID);
+        assertThat(heartbeat("a")).contains(ErrorCode.ILLEGAL_GENERATION);
+        assertThat(GroupFixture.code(group.core().syncClassic(GroupFixture.GROUP, stale, ++requests, group.now())))
+                .isEqualTo("ILLEGAL_GENERATION");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0000, '', 0,",
+        "0000, ffffffff 00000001 0001 74 00000001 00000004, 0,",
+        "0001, 00000002 abcd, 0,",
+        "0001, 00000002 abcd 00000001 0001 74 00000001 00000004, 1,",
+        "0002, ffffffff 00000000 00000009, 0,",
+        "0003, ffffffff 00000000, 0,",
+        "0003, ffffffff 00000000 00000009 ffff, 0,",
+        "0003, ffffffff 00000000 00000009 0002 6575, 0, eu"
+    })
+    void subscriptionHasTheFieldsOfItsVersionUnlessTheyAreOmitted(String version, String rest, int owned, String rack) {
+        var parsed = ConsumerProtocol.subscription(hex(version + "00000001000174" + rest.replace(" ", "")))
+                .orElseThrow();
+
+        assertThat(parsed.topics()).containsExactly("t");
+        assertThat(parsed.owned()).isEqualTo(owned == 0 ? Map.of() : Map.of("t", List.of(4)));
+        assertThat(parsed.rack()).isEqualTo(Optional.ofNullable(rack));
+    }
+
+    @Test
+    void protocolsMixFromTheirFeatureLevelWithinTheQuota() {
+        group.topics.atFeatureLevel(FeatureRange.KAFKA_PARITY);
+        classicGroup("a", NONE, assignment(BOTH));
+        group.topicsChanged().joins("n", "bills");
+        assertThat(GroupFixture.code(join("b", "", NONE))).isEmpty();
+
+        group.failOverTo(GroupQuota.of(1, 4 * GroupUsage.MEMBER_BYTES, 0));
+        assertThat(GroupFixture.code(join("c", "", NONE))).isEqualTo("POLICY_VIOLATION");
+    }
+
+    @Test
+    void aMemberThatNeedNotRevokeAfterAllOutlivesTheRebalanceTimeout() {
+        classicGroup("a", NONE, assignment(BOTH));
+        long stream = group.joins("n", "bills");
+        group.settle();
+        assertThat(heartbeat("a")).contains(ErrorCode.REBALANCE_IN_PROGRESS);
+        group.leaves("n", stream, false).settle();
+
+        for (int ms = 0; ms <= REBALANCE_MS; ms += 5_000) {
+            assertThat(heartbeat("a")).isEmpty();
+            group.after(5_000);
+        }
+    }
+
+    @Test
+    void aClassicMemberIsConnectedAgainAfterItsFirstHeartbeatToANewCoordinator() {
+        classicGroup("a", NONE, assignment(BOTH));
+        group.joins("n", "orders");
+        group.failOver();
+
+        heartbeat("a");
+
+        assertThat(group.described().members())
+                .extracting(GroupDescription.Member::connected)
+                .containsExactly(true, false);
     }
 
     private void classicGroup(String id, List<Integer> owned, ByteString assignment) {

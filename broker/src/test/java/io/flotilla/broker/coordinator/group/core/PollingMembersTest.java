@@ -1,5 +1,7 @@
 package io.flotilla.broker.coordinator.group.core;
 
+import static io.flotilla.broker.coordinator.group.core.GroupFixture.accepted;
+import static io.flotilla.broker.coordinator.group.core.GroupFixture.code;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.coordinator.group.core.classic.MemberIdentity;
@@ -148,6 +150,67 @@ class PollingMembersTest {
         assertThat(accepted(poll("b", 0, null)).sessionTimeoutMs()).isEqualTo(120_000);
     }
 
+    @Test
+    void firstMemberGetsItsPartitionsAtOnceAndInEveryResponseUntilItConfirmsThem() {
+        group.core().configure(GroupSettings.defaults());
+        group.commits("", 0, GroupFixture.offset("bills", 0, 7));
+        assertThat(partitions(poll("a", 0, null))).containsExactly(0, 1);
+
+        assertThat(accepted(poll("a", 1, null)).isConfirmed()).isFalse();
+        assertThat(accepted(poll("a", 1, List.of(0, 1))).isConfirmed()).isTrue();
+        group.failOver();
+        assertThat(accepted(poll("a", 1, null)).isConfirmed())
+                .as("a response may have been lost")
+                .isFalse();
+        assertThat(accepted(poll("a", 1, null)).isConfirmed()).isTrue();
+    }
+
+    @Test
+    void heartbeatsAreMoreFrequentDuringARebalance() {
+        int epoch = ownsBills("a");
+        assertThat(accepted(poll("a", epoch, null)).heartbeatIntervalMs()).isEqualTo(3_000);
+
+        assertThat(accepted(poll("b", 0, null)).heartbeatIntervalMs()).isLessThan(3_000);
+        group.settle();
+        assertThat(accepted(poll("a", epoch, null)).heartbeatIntervalMs()).isLessThan(3_000);
+    }
+
+    @Test
+    void heartbeatNeedsTheEpochOfAPollingMemberThatHasNotLeft() {
+        int epoch = ownsBills("static-1");
+        int streaming = group.epoch(group.joins("native", "orders"));
+
+        assertThat(code(poll("x", epoch, null))).isEqualTo("UNKNOWN_MEMBER_ID");
+        assertThat(code(poll("native", streaming, null))).isEqualTo("UNKNOWN_MEMBER_ID");
+        assertThat(code(poll("static-1", epoch + 5, null))).isEqualTo("FENCED_MEMBER_EPOCH");
+        poll("static-1", ConsumerHeartbeat.LEAVE_TEMPORARILY, null);
+        assertThat(code(poll("static-1", epoch, null))).isEqualTo("FENCED_MEMBER_EPOCH");
+        poll("static-1", ConsumerHeartbeat.LEAVE, null);
+        assertThat(group.described().members()).hasSize(1);
+    }
+
+    @Test
+    void patternIsValidatedKeptWhileOmittedAndRemovedByAnEmptyOne() {
+        assertThat(code(poll("a", 0, null, "("))).isEqualTo("INVALID_REGULAR_EXPRESSION");
+        int epoch = ownsBills("a");
+        assertThat(code(poll("a", epoch, null, "("))).isEqualTo("INVALID_REGULAR_EXPRESSION");
+
+        poll("a", epoch, null, "ord.*");
+        poll("a", epoch, null);
+        assertThat(group.described().members().getFirst().subscription().regex())
+                .contains("ord.*");
+
+        poll("a", epoch, null, "");
+        assertThat(group.described().members().getFirst().subscription()).isEqualTo(GroupFixture.names("bills"));
+    }
+
+    @Test
+    void widerSubscriptionMustFitInTheQuota() {
+        group.failOverTo(GroupQuota.of(1, GroupUsage.MEMBER_BYTES + 3 * GroupUsage.PARTITION_BYTES, 0));
+
+        assertThat(code(poll("a", ownsBills("a"), null, ".*"))).isEqualTo("POLICY_VIOLATION");
+    }
+
     private int ownsBills(String member) {
         int epoch = accepted(poll(member, 0, null)).memberEpoch();
         group.settle();
@@ -156,6 +219,10 @@ class PollingMembersTest {
     }
 
     private Decision<Assignment> poll(String member, int epoch, List<Integer> owned) {
+        return poll(member, epoch, owned, null);
+    }
+
+    private Decision<Assignment> poll(String member, int epoch, List<Integer> owned, String regex) {
         Optional<String> instance = Optional.of("pod").filter(id -> member.startsWith("static"));
         var heartbeat = new ConsumerHeartbeat(
                 GroupFixture.GROUP,
@@ -163,14 +230,10 @@ class PollingMembersTest {
                 epoch,
                 new ConsumerHeartbeat.Options(instance, Optional.empty(), "", 0, "client", "host"),
                 Optional.of(List.of("bills")).filter(topics -> epoch == 0),
-                Optional.empty(),
+                Optional.ofNullable(regex),
                 Optional.ofNullable(owned)
                         .map(list -> List.of(GroupFixture.partitions("bills", list.toArray(Integer[]::new)))));
         return group.apply(group.core().poll(heartbeat, group.now()));
-    }
-
-    private static Assignment accepted(Decision<Assignment> decision) {
-        return ((Decision.Accepted<Assignment>) decision.result()).value();
     }
 
     private static List<Integer> partitions(Decision<Assignment> decision) {
