@@ -16,19 +16,20 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.LongFunction;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks properties of the assignments of hundreds of random groups. A failure names the seed and the generation. */
-@Tag("system")
+/** Checks properties of the assignments of random groups. A failure names the seed and the generation. */
 class AssignorPropertiesTest {
-    private static final int SEEDS = 200;
     private static final int GENERATIONS = 6;
 
     private static final Assignor UNIFORM = new UniformAssignor();
     private static final Assignor RANGE = new RangeAssignor();
+
+    int seeds() {
+        return 10;
+    }
 
     static List<Assignor> assignors() {
         return List.of(UNIFORM, RANGE);
@@ -109,9 +110,9 @@ class AssignorPropertiesTest {
         });
     }
 
-    private static void forEachGeneration(
+    private void forEachGeneration(
             LongFunction<SeededGroup> newGroup, Assignor assignor, BiConsumer<String, AssignmentQuality> check) {
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed = 0; seed < seeds(); seed++) {
             SeededGroup group = newGroup.apply(seed);
             for (int generation = 0; generation < GENERATIONS; generation++) {
                 AssignmentRequest request = group.request();

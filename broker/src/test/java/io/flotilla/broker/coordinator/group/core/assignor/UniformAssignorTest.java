@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -151,6 +152,17 @@ class UniformAssignorTest {
 
         AssignmentQuality quality = new AssignmentQuality(request(), assign());
         assertThat(quality.assigned()).hasSize(10_000);
+    }
+
+    @Test
+    void previousPartitionThatDoesNotExistIsNotTakenFromAnotherTopic() {
+        topic(ORDERS, 1);
+        topic(PAYMENTS, 1);
+        hold("a", Map.of(ORDERS, new TreeSet<>(List.of(0, 1))), ORDERS);
+        hold("b", Map.of(PAYMENTS, new TreeSet<>(List.of(1))), PAYMENTS);
+
+        assertThat(assign().get("a")).isEqualTo(Map.of(ORDERS, Set.of(0)));
+        assertThat(assign().get("b")).isEqualTo(Map.of(PAYMENTS, Set.of(0)));
     }
 
     private static TopicId topicId(int number) {
