@@ -497,11 +497,7 @@ public final class ShareGroups {
         Optional<FlotillaError> error = TopicImage.checkRestoring(topicId, topic)
                 .or(() -> checkNew(group, List.of(id)))
                 .or(() -> accounts.check(quota.offsetBytes(), group, saved.getSerializedSize()))
-                .or(() -> saved.getPagesList().stream()
-                        .filter(page -> !SharePages.isWellFormed(page))
-                        .findFirst()
-                        .map(page -> FlotillaError.notApplied(
-                                ErrorCode.INVALID_REQUEST, "page " + page.getNumber() + " is malformed")));
+                .or(() -> defect(saved).map(defect -> FlotillaError.notApplied(ErrorCode.INVALID_REQUEST, defect)));
         if (error.isPresent()) {
             return reject(error.get());
         } else if (!state.hasShare()) {
@@ -522,6 +518,17 @@ public final class ShareGroups {
             store.writePage(group, id, page.getNumber(), page.toBuilder().setBaseEpoch(head.getBaseEpoch()));
         }
         return accept(true);
+    }
+
+    private static Optional<String> defect(SavedSharePartition saved) {
+        long next = saved.getHead().getProgress().getNextOffset();
+        if (next < 0) {
+            return Optional.of("the next offset is " + next + ", and must be at least 0; restore another checkpoint");
+        }
+        return saved.getPagesList().stream()
+                .filter(page -> !SharePages.isWellFormed(page))
+                .findFirst()
+                .map(page -> "page " + page.getNumber() + " is malformed");
     }
 
     /** Returns the topics that had state. */

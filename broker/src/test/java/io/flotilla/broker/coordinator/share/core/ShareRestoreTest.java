@@ -113,8 +113,22 @@ class ShareRestoreTest {
                 .isEqualTo(wellFormed ? Optional.empty() : Optional.of(ErrorCode.INVALID_REQUEST));
     }
 
+    @Test
+    void negativeNextOffsetIsRejected() {
+        var share = SavedSharePartition.newBuilder();
+        share.getHeadBuilder().getProgressBuilder().setNextOffset(-1);
+        assertThat(restore(share)).contains(ErrorCode.INVALID_REQUEST);
+        assertThat(target.groups.contains(GROUP)).isFalse();
+
+        share.getHeadBuilder().getProgressBuilder().setNextOffset(0);
+        assertThat(restore(share)).isEmpty();
+    }
+
     private Optional<ErrorCode> restore(SharePage page) {
-        var share = SavedSharePartition.newBuilder().setHead(saved.getHead()).addPages(page);
+        return restore(SavedSharePartition.newBuilder().setHead(saved.getHead()).addPages(page));
+    }
+
+    private Optional<ErrorCode> restore(SavedSharePartition.Builder share) {
         var decision = target.groups.restore(
                 GROUP, TOPIC, SavedGroupState.newBuilder().setShare(share).build());
         return Optional.ofNullable(target.append(decision).error()).map(FlotillaError::code);
