@@ -41,6 +41,18 @@ class ParkedKeyOrderTest {
         assertThat(queue.partition.parkedBytes()).isZero();
     }
 
+    /** The summary holds a large record whole, so the rescan reads only the small one. */
+    @Test
+    void rescanAdmitsASmallRecordBeforeALaterLargeOne() {
+        var small = queue.record(2_048, 0, 0);
+        var large = new ScannedRecord(2_049, 2_049, queue.nowMs, 0, 0, 8 << 20);
+        queue.partition.onScannedAhead(List.of(small, large), 2_050, 1, queue.now());
+
+        queue.partition.onRescanned(queue.partition.rescanOf(2_048), List.of(small), queue.now());
+
+        assertThat(offsets(queue.acquire(1))).containsExactly(2_048L);
+    }
+
     @Test
     void keyThatARescanFindsForAParkedRecordBlocksLaterRecords() {
         queue.scan(8);

@@ -47,13 +47,28 @@ class RemovalCountsTest {
         assertThat(progress.getSkipped()).isEqualTo(700);
     }
 
+    /** The first write then ends at the start of the page in which the purge ends. */
+    @Test
+    void purgedRangeIsCountedOnceWhenAWriteEndsInsideIt() {
+        ShareProgress progress = interruptAndRepeat(500, partition -> {
+            partition.progress().purge(END, 1);
+            partition.onScanned(List.of(new ScannedRecord(END, 0, 0, 0, 0, 100)), END + 1, 1, new EventTime(0, 0));
+        });
+
+        assertThat(progress.getPurged()).isEqualTo(500 + END - 500 * SharePages.OFFSETS);
+    }
+
     private static ShareProgress interruptAndRepeat(Consumer<SharePartition> removal) {
+        return interruptAndRepeat(700, removal);
+    }
+
+    private static ShareProgress interruptAndRepeat(long pages, Consumer<SharePartition> removal) {
         var queue = new ShareFixture();
         queue.partition.onScanned(
-                LongStream.range(0, 700)
+                LongStream.range(0, pages)
                         .mapToObj(page -> new ScannedRecord(page * SharePages.OFFSETS, 0, 0, 0, 0, 100))
                         .toList(),
-                SCANNED_END,
+                pages * SharePages.OFFSETS,
                 1,
                 queue.now());
         queue.commit();

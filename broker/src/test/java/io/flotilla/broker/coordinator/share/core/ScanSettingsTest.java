@@ -63,6 +63,8 @@ class ScanSettingsTest {
         "nothing lost, 0",
         "touched, 2000",
         "failed, 6",
+        "reopened, 2006",
+        "retention past a lock, 3000",
         "lost parked, 1024"
     })
     void recordThatWasDeliveredOrCountedIsNotScannedAgain(String event, long next) {
@@ -73,6 +75,14 @@ class ScanSettingsTest {
                 queue.failures().expire(queue.now());
             }
             case "locked" -> queue.locks().acquire(5, 1_000, queue.now());
+            case "reopened" -> {
+                queue.partition.onScannedAhead(List.of(), 2_010, 1, queue.now());
+                queue.partition.reopen(queue.record(2_005, 0, 0), queue.now());
+            }
+            case "retention past a lock" -> {
+                queue.locks().acquire(5, 1_000, queue.now());
+                queue.progress().advanceLogStart(3_000);
+            }
             case "unreadable" -> queue.scan(List.of(queue.unreadable(2_000)));
             case "lost" -> queue.progress().onCompacted(1, 2_000);
             case "nothing lost" -> queue.progress().onCompacted(0, 2_000);

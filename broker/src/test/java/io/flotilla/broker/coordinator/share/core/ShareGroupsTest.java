@@ -20,6 +20,7 @@ import io.flotilla.model.image.TopicMirror;
 import io.flotilla.model.image.TopicsImage;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.CopiedOffset;
+import io.flotilla.proto.internal.v1.ExportShareState;
 import io.flotilla.proto.internal.v1.LoadShareState;
 import io.flotilla.proto.internal.v1.LoadedShareState;
 import io.flotilla.proto.internal.v1.WriteShareState;
@@ -55,6 +56,24 @@ class ShareGroupsTest {
         queue.groups.topicsChanged(queue.image);
         assertThat(queue.load(GROUP, 0, 1, 0).value().getHead().getProgress().getNextOffset())
                 .isEqualTo(9);
+    }
+
+    /** The partition's leader epoch is 1 in the coordinator's metadata. */
+    @ParameterizedTest
+    @CsvSource({"false, 1", "true, 5"})
+    void copiedStartOffsetKeepsTheLatestKnownLeaderEpoch(boolean loadedInEpoch5, int leaderEpoch) {
+        if (loadedInEpoch5) {
+            queue.load(GROUP, 0, 5, 0);
+        } else {
+            queue.groups.delete(GROUP);
+        }
+        var mirror = new TopicMirror("old", Optional.empty(), TreePMap.empty(), OptionalLong.empty());
+        queue.alterTopic(topic -> topic.withMirror(Optional.of(mirror)));
+
+        assertThat(copy(9)).isNotEmpty();
+
+        var state = queue.groups.exportState(GROUP, ExportShareState.getDefaultInstance());
+        assertThat(state.value().getSlices(0).getHead().getLeaderEpoch()).isEqualTo(leaderEpoch);
     }
 
     private List<CoordinatorRecord> copy(long offset) {

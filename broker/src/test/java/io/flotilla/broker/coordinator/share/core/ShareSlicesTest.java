@@ -121,6 +121,19 @@ class ShareSlicesTest {
         assertFenced(late);
     }
 
+    /** The number fences late passes, and tells a mirror of this mirror that the state has changed. */
+    @Test
+    void eachImportIsTheNextWriteOfTheCopyEvenIfNothingElseChanges() {
+        copy(0);
+        ImportShareState late = request(0, 0);
+        assertThat(late.getPrevious().getWriteNumber()).isOne();
+
+        copy(0);
+
+        assertThat(request(0, 0).getPrevious().getWriteNumber()).isEqualTo(2);
+        assertFenced(late);
+    }
+
     @Test
     void passAfterThePromotionIsRejectedEvenWithStaleMetadata() {
         copy(0);
