@@ -243,8 +243,7 @@ public final class Authorizer implements KvAuthorizer {
     @Override
     public boolean allowsAny(CallContext caller, AclOperation operation, Resource.Type type) {
         List<String> principals = List.of(principal(caller.principal()), Acl.ANY_USER);
-        return isUnrestricted(caller.principal())
-                || allowsWithoutAcls()
+        return allows(caller, operation, new Resource(type, ANY_SUFFIX))
                 || metadata.get().stream()
                         .flatMap(image -> image.security().acls().stream())
                         .filter(acl -> acl.pattern().type() == type && principals.contains(acl.principal()))
