@@ -31,6 +31,8 @@ class FilterParserTest {
             5 < x                  # 1  # but found 5; start with the name, in double quotes if it is unusual
             in = 1                 # 1  # but found in; start with the name, in double quotes if it is unusual
             WHERE a = 1            # 1  # write the condition without WHERE
+            WHERE "a" = 1          # 1  # write the condition without WHERE
+            WHERE (a = 1)          # 1  # write the condition without WHERE
             lower(a) = 'x'         # 6  # a filter has no functions
             urgent                 # 7  # expected a comparison, IN, BETWEEN, LIKE or IS, but found the end
             a IS TRUE              # 6  # expected NULL, but found TRUE; compare other values with = or <>
@@ -58,6 +60,12 @@ class FilterParserTest {
     void acceptsAnyLayout() {
         assertThat(RecordFilter.validate("\n\t(a>=-1e+3)or\"b\"in('x',.5)AND\r\nNOT $value . c_1!=+2 "))
                 .isEmpty();
+    }
+
+    @Test
+    void grammarOfFeatureLevel17HasNoKeyFields() {
+        assertThat(RecordFilter.validate("$key.id = 1", false)).get().asString().contains("only $value has fields");
+        assertThat(RecordFilter.validate("$key = 1 AND $value.id = 1", false)).isEmpty();
     }
 
     @Test

@@ -30,13 +30,22 @@ class JsonIndexTest {
     @Test
     @Tag("system")
     void randomFiltersGetTheSameVerdictsFromOneIndex() {
+        assertSameVerdicts(300, 600);
+    }
+
+    @Test
+    void aFewRandomFiltersGetTheSameVerdictsFromOneIndex() {
+        assertSameVerdicts(40, 60);
+    }
+
+    private void assertSameVerdicts(int filterCount, int records) {
         System.out.println("JsonIndexTest: -Dflotilla.filter.seed=" + SEED);
         List<RecordFilter> filters = Stream.generate(() -> RecordFilter.parse(
                         join(1 + random.nextInt(3), pick(List.of(" AND ", " OR ")), this::predicate)))
-                .limit(300)
+                .limit(filterCount)
                 .toList();
         int indexed = 0;
-        for (int i = 0; i < 600; i++) {
+        for (int i = 0; i < records; i++) {
             String json = pick(List.of("", " ", "\uFEFF")) + object(3) + " ".repeat(300 + random.nextInt(1_500));
             if (random.nextInt(8) == 0) {
                 json = new StringBuilder(json)
@@ -51,7 +60,7 @@ class JsonIndexTest {
             }
             indexed += shared.index != null && shared.index.size() > 0 ? 1 : 0;
         }
-        assertThat(indexed).isGreaterThan(300);
+        assertThat(indexed).isGreaterThan(records / 2);
     }
 
     @Test

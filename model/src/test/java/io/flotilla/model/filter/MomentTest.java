@@ -24,6 +24,7 @@ class MomentTest {
             2027-01-01 01:00:00 +0100 CET            | = | 2027-01-01T00:00:00Z
             +10000-01-01T00:00:00Z                   | > | 9999-12-31
             -0001-12-31                              | < | 0000-01-01
+            2027-01-01T00:00:01Z                     | > | 2027-01-01T00:00:00Z
             1969-12-31T23:59:59.9Z                   | < | 1970-01-01
             """)
     void instantsCompareByTimeInHeadersAndJson(String stored, String order, String literal) {

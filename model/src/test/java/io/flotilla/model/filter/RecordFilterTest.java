@@ -69,6 +69,7 @@ class RecordFilterTest {
             True                 | a = TRUE                 | TRUE
             FALSE                | a < true                 | TRUE
             1                    | a = TRUE                 | UNKNOWN
+            none                 | a = TRUE                 | UNKNOWN
             it's                 | a = 'it''s'              | TRUE
             Paid                 | a = 'paid'               | FALSE
             é                    | a > 'z'                  | TRUE
@@ -175,6 +176,8 @@ class RecordFilterTest {
             {"a":{"b":"x"},"b":"y"}              | $value.a.b = 'x' AND $value.b = 'y'
             {"a.b":1,"in":2,"0":3}               | $value."a.b" = 1 AND $value.in = 2 AND $value."0" = 3
             {"a":"12","b":1.50}                  | $value.a = 12 AND $value.b = 1.5 AND $value.b = '1.50'
+            {"a":1e+2,"b":1E-2,"c":1e2}          | $value.a = 100 AND $value.b = 0.01 AND $value.c = 100
+            {"AZ":"\\u0000","az":1}              | $value.AZ LIKE '_' AND $value.az = 1
             {"a":9007199254740993}               | $value.a > 9007199254740992
             {"a":true,"b":"False"}               | $value.a = TRUE AND $value.b = FALSE
             {"a":null,"b":""}                    | $value.a IS NULL AND $value.b = ''
@@ -233,6 +236,9 @@ class RecordFilterTest {
                 "\"\\u12\"}",
                 "\"\\u12",
                 "\"\\",
+                "\"x\n}",
+                "\"\\}",
+                "\"\\u12zz\"}",
                 "nan}"
             })
     void malformedJsonIsUnreadable(String end) {

@@ -93,6 +93,7 @@ class UnreadableRecordTest {
             00000005         | n IN (5)         | unreadable
             00000005         | n > 1            | unreadable
             fffffffe         | n = -2           | unreadable
+            fffffffffffffffe | n = -2           | unreadable
             01               | n = TRUE         | unreadable
             000001a2ce8bd400 | n = '2027-01-01' | unreadable
             00000005         | n IS NOT NULL    | selected

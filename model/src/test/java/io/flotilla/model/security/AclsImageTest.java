@@ -43,6 +43,28 @@ class AclsImageTest {
         assertThat(image.size()).as("seed %d", seed).isEqualTo(all.size());
     }
 
+    @Test
+    void eachResourceTypeHasItsOwnAcls() {
+        AclsImage image = AclsImage.EMPTY;
+        for (Resource.Type type : Resource.Type.values()) {
+            var resource = new Resource(type, Resource.CLUSTER.name());
+            assertThat(image.covering(resource)).as("%s", type).isEmpty();
+            image = image.with(
+                    new Acl(new ResourcePattern(type, false, resource.name()), "User:*", "*", READ, true), true);
+        }
+    }
+
+    @Test
+    void aPatternThatCoversBothResourcesDoesNotSetThemApart() {
+        var orders = new ResourcePattern(Resource.Type.TOPIC, true, "orders");
+        AclsImage image = AclsImage.EMPTY.with(new Acl(orders, "User:*", "*", READ, true), true);
+
+        assertThat(image.coversOnly(Resource.topic("orders-eu"), Resource.topic("orders")))
+                .isFalse();
+        assertThat(image.coversOnly(Resource.topic("orders-eu"), Resource.topic("order")))
+                .isTrue();
+    }
+
     /** Few letters, so that names are often prefixes of each other. */
     private static Resource resource(Random random) {
         String name = random.ints(1 + random.nextInt(5), 0, 3)

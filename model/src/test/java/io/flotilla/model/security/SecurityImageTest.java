@@ -14,6 +14,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.MetadataRecords;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -44,5 +45,33 @@ class SecurityImageTest {
         Snapshot.records(image, each -> snapshot.add(MetadataRecords.ofMessage(MetadataRecords.toMessage(each))));
 
         assertThat(Replay.all(MetadataImage.EMPTY, snapshot)).isEqualTo(image);
+    }
+
+    @Test
+    void anAclThatIsCreatedHereNoLongerCountsAsCopied() {
+        var acl = new Acl(new ResourcePattern(Resource.Type.TOPIC, true, "orders"), "User:alice", "*", READ, true);
+        SecurityImage copied = SecurityImage.EMPTY.withAcl(acl, true, "source");
+
+        assertThat(copied.copiedFrom(acl)).isEqualTo("source");
+        assertThat(copied.withAcl(acl, true).copiedFrom(acl)).isEmpty();
+    }
+
+    @Test
+    void quotasAndCredentialsOfOtherKeysStayWhenOneIsRemoved() {
+        var alice = new QuotaKey("alice", "", MAX_CONNECTIONS);
+        var bob = new QuotaKey("bob", "", MAX_CONNECTIONS);
+        var mechanism = ScramMechanism.SCRAM_SHA_256;
+        var credential = Optional.of(mechanism.credential(new byte[] {1}, new byte[32], 4_096));
+
+        SecurityImage security = SecurityImage.EMPTY
+                .withQuota(alice, Optional.of(1L))
+                .withQuota(bob, Optional.of(2L))
+                .withQuota(alice, Optional.empty())
+                .withCredential(new ScramUser("alice", mechanism), credential)
+                .withCredential(new ScramUser("bob", mechanism), credential)
+                .withCredential(new ScramUser("alice", mechanism), Optional.empty());
+
+        assertThat(security.quotas()).containsExactly(Map.entry(bob, 2L));
+        assertThat(security.credentials()).containsOnlyKeys(new ScramUser("bob", mechanism));
     }
 }
