@@ -27,7 +27,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A page holds up to four objects, of ten offsets each. */
-@Tag("system")
 class ManifestPagesTest {
     private final ManifestFixture shard = new ManifestFixture();
     private final List<String> keys = new ArrayList<>();
@@ -36,6 +35,7 @@ class ManifestPagesTest {
         shard.broker.atFeatureLevel(FeatureRange.MANIFEST_PAGES);
     }
 
+    @Tag("system")
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
     void everyResponseEqualsThatOfAManifestWithoutPages(long seed) {
@@ -105,6 +105,7 @@ class ManifestPagesTest {
         assertThat(old.pageKeys()).hasSize(2);
     }
 
+    @Tag("system")
     @Test
     void aShardHoldsManyTimesTheObjectsThatWouldFillIt() {
         shard.pageLimits = RemoteSettings.Pages.DEFAULT;
@@ -192,6 +193,7 @@ class ManifestPagesTest {
         assertThat(shard.pageKeys()).isEmpty();
     }
 
+    @Tag("system")
     @Test
     void objectsThatExpireOneByOneUnderAPinShareTheirEntries() {
         shard.pageLimits = RemoteSettings.Pages.DEFAULT;
@@ -316,6 +318,7 @@ class ManifestPagesTest {
                 .isEqualTo(1);
     }
 
+    @Tag("system")
     @Test
     void theCacheDropsTheLeastRecentlyUsedPage() {
         RemoteObject large = shard.upload(0, 10).toBuilder()

@@ -9,13 +9,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.proto.internal.v1.KvRequest;
 import io.flotilla.proto.internal.v1.LockPlace;
 import io.flotilla.proto.v1.DescribeStoreResponse;
 import io.flotilla.proto.v1.KeyCondition;
+import io.flotilla.proto.v1.KeyOperation;
 import io.flotilla.proto.v1.ListRequest;
 import io.flotilla.proto.v1.ListResponse;
 import io.flotilla.proto.v1.LockToken;
+import io.flotilla.proto.v1.RevokeLeaseRequest;
 import io.flotilla.proto.v1.TxnResponse;
 import java.util.ArrayList;
 import java.util.List;
@@ -217,6 +220,109 @@ class KvCoreTest {
         store.lock("/l", store.grant(9_000), "waiter", false);
 
         assertThat(holders()).containsExactly(place + " User:alice   0");
+    }
+
+    @Test
+    void aTransactionAppliesOnlyIfEachConditionHolds() {
+        long revision = store.write("/a", "1");
+        long holder = store.lock("/l", store.grant(1_000), "r1", false).getToken();
+        long waiter = store.lock("/l", store.grant(1_000), "r2", false).getToken();
+        var lock = LockToken.newBuilder().setName("/l");
+        var held = List.of(
+                on("/a").setExists(true),
+                on("/b").setExists(false),
+                on("/a").setModRevision(revision),
+                on("/b").setModRevision(0),
+                on("/a").setValue(ByteString.copyFromUtf8("1")),
+                on("").setHolds(lock.setToken(holder)));
+        var failed = List.of(
+                on("/a").setExists(false),
+                on("/b").setExists(true),
+                on("/a").setModRevision(0),
+                on("/b").setModRevision(revision),
+                on("/a").setValue(ByteString.EMPTY),
+                on("/b").setValue(ByteString.EMPTY),
+                on("").setHolds(lock.setToken(waiter)));
+
+        held.forEach(condition -> store.commit(store.txn(add("/n", 1)).addConditions(condition)));
+        assertThat(failed)
+                .map(condition -> store.commit(store.txn(add("/n", 100))
+                                .addConditions(held.getFirst())
+                                .addConditions(condition))
+                        .getFailedCondition())
+                .containsOnly(1);
+
+        assertThat(store.contents()).contains("/n=" + held.size());
+        assertThat(List.of(holder, waiter))
+                .map(token -> store.handle(KvRequest.newBuilder().setHolds(lock.setToken(token)))
+                        .getHolds())
+                .containsExactly(true, false);
+    }
+
+    @Test
+    void eachOperationReportsWhetherItsKeyExisted() {
+        List.of("/put", "/add", "/delete").forEach(key -> store.write(key, "1"));
+        var txn = store.txn(
+                put("/q-", "", 0), put("/put", "", 0), add("/add", 2), add("/n", 2), delete("/delete"), delete("/x"));
+        txn.getOperationsBuilder(0).getPutBuilder().setSequential(true);
+
+        assertThat(store.commit(txn).getResultsList())
+                .map(result -> result.getKey() + " " + result.getExisted() + " " + result.getCounter())
+                .containsExactly(
+                        "/q-0000000000000000004 false 0", " true 0", " true 3", " false 2", " true 0", " false 0");
+        assertThat(store.woken).endsWith("/put", "/add", "/n", "/delete");
+    }
+
+    @Test
+    void aLeaseHasAtMostAThousandKeys() {
+        var large = new KvFixture(new KvSettings(1 << 20, 1 << 20, 1L << 30));
+        long lease = large.grant(1_000);
+        large.commit(large.txn(
+                IntStream.range(0, 1_000).mapToObj(i -> put("/" + i, "", lease)).toArray(KeyOperation[]::new)));
+
+        assertThatThrownBy(() -> large.commit(large.txn(put("/more", "", lease))))
+                .hasMessageContaining("limit of 1000");
+        assertThat(large.commit(large.txn(put("/0", "new", lease), delete("/1"), put("/more", "", lease)))
+                        .getSucceeded())
+                .isTrue();
+    }
+
+    @Test
+    void aRenewalRestartsTheTimeToLiveAndARevocationEndsItAtOnce() {
+        long renewed = store.grant(1_000);
+        long revoked = store.grant(500);
+        var reader = new KvCaller("User:alice", 1, false, key -> true, key -> false);
+        assertThatThrownBy(() -> store.keepAlive(renewed, reader)).hasMessageContaining("needs WRITE");
+        store.commit(store.txn(put("/renewed", "", renewed), put("/revoked", "", revoked)));
+
+        store.handle(
+                KvRequest.newBuilder().setRevoke(RevokeLeaseRequest.newBuilder().setLease(revoked)));
+        assertThat(store.contents()).containsExactly("/renewed=");
+        assertThat(store.core.nextExpiryNanos()).isEqualTo(1_000_000_000);
+        store.passMs(999);
+        store.keepAlive(renewed, ALICE);
+        store.passMs(999);
+        assertThat(store.contents()).hasSize(1);
+        store.passMs(1);
+        assertThat(store.contents()).isEmpty();
+    }
+
+    @Test
+    void aChangedLimitAppliesAtOnceAndRemovesNoKey() {
+        store.write("/a", "x".repeat(1_000));
+        long usedBytes = store.core.describe().getUsedBytes();
+
+        store.core.setBytesMax(1);
+        store.write("/a", "y".repeat(1_000));
+        assertThatThrownBy(() -> store.write("/b", "")).hasMessageContaining("STORE_FULL");
+        store.core.setBytesMax(2 * usedBytes);
+        store.write("/b", "x".repeat(1_000));
+
+        assertThat(store.contents()).hasSize(2);
+    }
+
+    private static KeyCondition.Builder on(String key) {
+        return KeyCondition.newBuilder().setKey(key);
     }
 
     private List<String> holders() {

@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.proto.internal.v1.AddVersion;
 import io.flotilla.proto.internal.v1.FoundSchema;
+import io.flotilla.proto.internal.v1.FoundSubject;
 import io.flotilla.proto.internal.v1.ReadSubject;
 import io.flotilla.proto.internal.v1.RemoveVersions;
 import io.flotilla.proto.internal.v1.SchemaRecord;
@@ -23,20 +24,27 @@ import io.flotilla.proto.v1.ListSubjectsRequest;
 import io.flotilla.proto.v1.ListSubjectsResponse;
 import io.flotilla.proto.v1.Schema;
 import io.flotilla.proto.v1.SchemaImport;
+import io.flotilla.proto.v1.SchemaMetadata;
 import io.flotilla.proto.v1.SchemaReference;
+import io.flotilla.proto.v1.SchemaType;
 import io.flotilla.proto.v1.SchemaVersion;
 import io.flotilla.proto.v1.Subject;
+import io.flotilla.proto.v1.SubjectMode;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SchemaCoreTest {
     private final List<CoordinatorRecord> log = new ArrayList<>();
@@ -338,6 +346,141 @@ class SchemaCoreTest {
 
         assertThat(Duration.ofNanos(ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - startNanos))
                 .isLessThan(Duration.ofSeconds(2));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false", "true, true", "false, false", "false, true"})
+    void anImportTakesNeitherTheNumberNorTheIdNorTheGuidOfASoftDeletedVersion(boolean force, boolean deleted) {
+        String guid = add(imported("a", "one", 7, 3)).getGuid();
+        remove("a", false);
+        configure(ConfigureSubjectRequest.newBuilder().setMode(SubjectMode.SUBJECT_MODE_IMPORT));
+        List<CoordinatorRecord> before = List.copyOf(log);
+        var sameGuid = imported("b", "two", 8, 1);
+        sameGuid.getImportedBuilder().setGuid(guid);
+        var otherGuid = imported("b", "one", 7, 1);
+        otherGuid.getImportedBuilder().setGuid("other");
+
+        Map.of(
+                        "has schema 7, not 8",
+                        imported("a", "two", 8, 3),
+                        "has schema 7, not 9",
+                        imported("a", "one", 9, 3),
+                        "id 7 belongs to another schema, and",
+                        imported("a", "two", 7, 3),
+                        "id 7 belongs to another schema",
+                        imported("b", "two", 7, 1),
+                        guid + " belongs to another schema",
+                        sameGuid,
+                        "id 7 has the GUID",
+                        otherGuid)
+                .forEach((message, request) -> {
+                    request.getImportedBuilder().setForce(force).setDeleted(deleted);
+                    assertThatThrownBy(() -> add(request), message)
+                            .hasMessageContainingAll("SCHEMA_CHANGE_NOT_PERMITTED", message);
+                });
+
+        assertThat(subject("a").getVersionsList())
+                .containsExactly(SchemaVersion.newBuilder()
+                        .setVersion(3)
+                        .setId(7)
+                        .setDeleted(true)
+                        .build());
+        assertThat(get(7, subject -> true).getSchema().getSchema().getText()).isEqualTo("one");
+        assertThat(log).isEqualTo(before);
+    }
+
+    @Test
+    void anEqualSchemaLeavesTheStoredTextOfALiveVersionAndOfASoftDeletedProtobufOne() {
+        for (SchemaType type : List.of(SchemaType.SCHEMA_TYPE_PROTOBUF, SchemaType.SCHEMA_TYPE_AVRO)) {
+            core = newCore();
+            List<String> stored = new ArrayList<>();
+            for (String name : List.of("a", "b", "c")) {
+                var request = imported(name, "one", 7, 1);
+                request.getSchemaBuilder().getSchemaBuilder().setType(type).setText(name);
+                add(request);
+                stored.add(get(7, subject -> true).getSchema().getSchema().getText());
+                if (name.equals("b")) {
+                    remove("a", false);
+                    remove("b", false);
+                }
+            }
+            assertThat(stored).containsExactly("a", "a", type == SchemaType.SCHEMA_TYPE_PROTOBUF ? "a" : "c");
+        }
+    }
+
+    @Test
+    void theModeDecidesWhoMayChangeASubject() {
+        add(version("a", "one"));
+        var unforced = imported("a", "two", 2, 0);
+        unforced.getImportedBuilder().setForce(false);
+        var importing = ConfigureSubjectRequest.newBuilder().setMode(SubjectMode.SUBJECT_MODE_IMPORT);
+        assertThatThrownBy(() -> add(unforced)).hasMessageContaining("is not in mode IMPORT");
+        assertThatThrownBy(() -> configure(importing)).hasMessageContaining("there are versions already");
+        configure(importing.setSubject("empty"));
+        assertThatThrownBy(() -> configure(importing.setSubject("a"))).hasMessageContaining("there are versions");
+
+        configure(importing.setForce(true));
+        assertThatThrownBy(() -> add(version("a", "two"))).hasMessageContaining("is in mode IMPORT");
+        assertThat(add(unforced).getVersion()).isEqualTo(2);
+
+        configure(importing.setMode(SubjectMode.SUBJECT_MODE_READONLY));
+        assertThatThrownBy(() -> remove("a", false)).hasMessageContaining("subject 'a' is in mode READONLY");
+        assertThatThrownBy(() -> configure(ConfigureSubjectRequest.newBuilder()
+                        .setSubject("a")
+                        .setCompatibility(Compatibility.COMPATIBILITY_FULL)))
+                .hasMessageContaining("READONLY");
+        configure(importing.setMode(SubjectMode.SUBJECT_MODE_READWRITE));
+        assertThat(add(version("a", "three")).getVersion()).isEqualTo(3);
+    }
+
+    @Test
+    void aVersionInheritsPropertiesAndIsFoundByThem() {
+        var owned = version("a", "one");
+        SchemaMetadata.Builder properties = owned.getSchemaBuilder()
+                .getSchemaBuilder()
+                .getMetadataBuilder()
+                .putProperties("owner", "shop")
+                .putProperties("confluent:version", "0");
+        SchemaVersion first = add(owned);
+        SchemaVersion second = add(version("a", "two"));
+        var read = ReadSubject.newBuilder()
+                .setSubject("a")
+                .setHash(owned.getSchema().getHash())
+                .setWithGuids(true);
+
+        assertThat(second.getSchema().getMetadata().getPropertiesMap())
+                .isEqualTo(Map.of("owner", "shop", "confluent:version", "2"));
+        assertThat(add(owned)).isEqualTo(first);
+        FoundSubject found = run(SchemaStoreRequest.newBuilder().setRead(read)).getRead();
+        assertThat(found.getMatch()).isEqualTo(first);
+        assertThat(found.getGuidsList()).containsExactly(first.getGuid(), second.getGuid());
+        read.setMetadata(properties.putProperties("owner", "bank"));
+        assertThat(run(SchemaStoreRequest.newBuilder().setRead(read)).getRead().hasMatch())
+                .isFalse();
+    }
+
+    @Test
+    void aCallerSeesOnlyTheVersionsAndReferrersThatItMayDescribe() {
+        int shared = add(version("shared", "address")).getId();
+        int mine = add(referencing(version("mine", "order"), "shared", shared)).getId();
+        add(referencing(version("secret", "salary"), "shared", shared));
+        add(referencing(version("mine-old", "bill"), "shared", shared));
+        remove("mine-old", false);
+        var request = SchemaStoreRequest.newBuilder();
+        Supplier<SchemaStoreResponse> send = () -> core.handle(request.build(), name -> name.startsWith("mine"), true);
+
+        request.getVersionBuilder().setSubject("shared").setVersion(1);
+        assertThat(send.get().getVersion().getReferencedByList()).containsExactly(mine);
+        request.getVersionBuilder().setSubject("secret");
+        assertThatThrownBy(send::get).hasMessageContaining("TOPIC_AUTHORIZATION_FAILED");
+        request.getVersionBuilder().setSubject("mine-old");
+        assertThatThrownBy(send::get).hasMessageContainingAll("SUBJECT_NOT_FOUND", "soft-deleted");
+        request.getVersionBuilder().setSubject("mine").setVersion(2);
+        assertThatThrownBy(send::get).hasMessageContaining("SCHEMA_VERSION_NOT_FOUND");
+        request.setList(ListSubjectsRequest.getDefaultInstance());
+        assertThat(send.get().getList().getSubjectsList())
+                .extracting(Subject::getName)
+                .containsExactly("mine", "mine-old");
     }
 
     private void replay(SchemaRecord.Builder record) {

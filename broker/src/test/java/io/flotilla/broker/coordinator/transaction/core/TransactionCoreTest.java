@@ -9,6 +9,7 @@ import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.IdRange;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TransactionalProducerIds;
@@ -420,6 +421,111 @@ class TransactionCoreTest {
     void newIdWithoutASpareProducerIdIsRetried() {
         assertRejected(
                 core.init(ID, TIMEOUT_MS, ProducerIdAndEpoch.NONE, -1, now()), ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+    }
+
+    @Test
+    void operatorAbortsOnlyTheTransactionOfTheEpochThatItNames() {
+        ProducerIdAndEpoch first = init();
+        assertRejected(core.abort("other", first, now()), ErrorCode.INVALID_PRODUCER_ID_MAPPING);
+        assertRejected(core.abort(ID, first, now()), ErrorCode.INVALID_TXN_STATE);
+        enlist(first, ORDERS);
+        ProducerIdAndEpoch second = end(first, true, true).value();
+        commitMarkers();
+        enlist(second, BILLS);
+        assertRejected(core.abort(ID, first, now()), ErrorCode.PRODUCER_FENCED);
+
+        assertThat(apply(core.abort(ID, second, now())).error().code()).isEqualTo(ErrorCode.CONCURRENT_TRANSACTIONS);
+
+        assertRejected(core.abort(ID, second, now()), ErrorCode.CONCURRENT_TRANSACTIONS);
+        commitMarkers();
+        assertThat(core.abort(ID, second, now()).error()).isNull();
+        assertThat(phase()).isEqualTo(TransactionalIdState.Phase.COMPLETE_ABORT);
+        assertRejected(end(second, true, true), ErrorCode.PRODUCER_FENCED);
+    }
+
+    @Test
+    void queriesFollowATransactionFromItsStartToItsMarkers() {
+        assertThat(facts()).containsExactly(false, false, false, false);
+        assertThat(core.needsProducerId(ID)).isTrue();
+        ProducerIdAndEpoch producer = init();
+        assertThat(core.idOf(producer.id()).value()).isEqualTo(ID);
+        assertRejected(core.idOf(producer.id() + 1), ErrorCode.INVALID_PRODUCER_ID_MAPPING);
+        assertThat(core.list().value()).extracting(TransactionalIdState::id).containsExactly(ID);
+        assertThat(facts()).containsExactly(false, false, false, true);
+        enlist(producer, ORDERS);
+        assertThat(facts()).containsExactly(true, false, true, true);
+        end(producer, true, false);
+        assertThat(facts()).containsExactly(false, true, true, false);
+        EndedTransaction ended = markers.get(ID);
+        commitMarkers();
+        assertThat(facts()).containsExactly(false, false, false, false);
+        assertThat(core.onMarkersCommitted(ID, ended, now()).value()).isFalse();
+    }
+
+    @Test
+    void producerThatKeepsItsEpochMayRepeatOnlyTheSameOutcome() {
+        ProducerIdAndEpoch producer = init();
+        for (boolean commit : List.of(true, false)) {
+            enlist(producer, ORDERS);
+            end(producer, commit, false);
+            commitMarkers();
+
+            assertThat(end(producer, commit, false).value()).isEqualTo(producer);
+            assertRejected(end(producer, !commit, false), ErrorCode.INVALID_TXN_STATE);
+        }
+        enlist(producer, ORDERS);
+        assertThat(core.resolve(new OpenWrites(producer, 3, ORDERS), 1, now()).value())
+                .isFalse();
+        assertThat(core.resolve(new OpenWrites(producer, 2, ORDERS), 1, now()).value())
+                .isTrue();
+    }
+
+    @Test
+    void producerIdThatAnotherClusterMayHaveIsReplacedOnce() {
+        spareId = TransactionalProducerIds.of(100, 0);
+        ProducerIdAndEpoch shared = init();
+        assertThat(core.hasSharedProducerId(ID)).isTrue();
+        assertThat(List.of(core.predates(ID, 0), core.predates(ID, 1))).containsExactly(false, true);
+
+        spareId = TransactionalProducerIds.of(IdRange.own(100, "history"), 0);
+        ProducerIdAndEpoch own = init();
+
+        assertThat(own.id()).isNotEqualTo(shared.id());
+        assertThat(core.hasSharedProducerId(ID)).isFalse();
+        assertThat(init()).isEqualTo(new ProducerIdAndEpoch(own.id(), 1));
+    }
+
+    @Test
+    void requestAtTheLimitsIsAccepted() {
+        assertThat(core.init("x".repeat(32_767), 1, ProducerIdAndEpoch.NONE, 1, now())
+                        .error())
+                .isNull();
+        assertThat(core.init("x", 900_000, ProducerIdAndEpoch.NONE, 2, now()).error())
+                .isNull();
+        assertRejected(core.describe("x".repeat(32_768)), ErrorCode.INVALID_REQUEST);
+        assertThat(enlist(init(), partitions(0, 10_000)).error()).isNull();
+    }
+
+    @Test
+    void runningProducerAddsParticipantsUpToTwiceTheQuota() {
+        ProducerIdAndEpoch producer = init();
+        long idleBytes = quota.usedBytes();
+        enlist(producer, ORDERS);
+        long partitionBytes = quota.usedBytes() - idleBytes;
+        quota.add(NO_OWNER, 2 * quota.limitBytes() - quota.usedBytes() - partitionBytes);
+
+        assertThat(enlist(producer, BILLS).error()).isNull();
+        assertRejected(enlist(producer, partitions(2, 3)), ErrorCode.POLICY_VIOLATION);
+        assertThat(enlist(producer, ORDERS).error()).isNull();
+    }
+
+    /** Whether the id has an ongoing transaction, needs markers, is active, and permits early writes. */
+    private List<Boolean> facts() {
+        return List.of(
+                core.hasOngoing(ID),
+                core.needsMarkers(ID),
+                !core.active().isEmpty(),
+                core.permitsEarlyWrites(new Enlistment(ID, ProducerIdAndEpoch.NONE, ORDERS, false)));
     }
 
     private static Participants partitions(int from, int to) {
