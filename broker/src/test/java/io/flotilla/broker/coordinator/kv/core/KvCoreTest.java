@@ -5,6 +5,7 @@ import static io.flotilla.broker.coordinator.kv.core.KvFixture.add;
 import static io.flotilla.broker.coordinator.kv.core.KvFixture.delete;
 import static io.flotilla.broker.coordinator.kv.core.KvFixture.describe;
 import static io.flotilla.broker.coordinator.kv.core.KvFixture.put;
+import static io.flotilla.model.coordinator.QuotaUsage.NO_OWNER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -319,6 +320,33 @@ class KvCoreTest {
         store.write("/b", "x".repeat(1_000));
 
         assertThat(store.contents()).hasSize(2);
+    }
+
+    @Test
+    void theRightToWriteAFullKeyRenewsASequentialKeyButNotALock() {
+        long lease = store.grant(1_000);
+        var txn = store.txn(put("/seq-", "", lease));
+        txn.getOperationsBuilder(0).getPutBuilder().setSequential(true);
+        store.commit(txn);
+        var caller = new KvCaller("User:alice", 1, false, key -> true, key -> key.matches(".*[0-9]"));
+
+        store.keepAlive(lease, caller);
+        store.lock("/l", lease, "r", false);
+
+        assertThatThrownBy(() -> store.keepAlive(lease, caller)).hasMessageContaining("key '/l'");
+    }
+
+    @Test
+    void aSnapshotAloneRestoresTheRevisionAndKeysWithoutAnOwner() {
+        var anonymous = new KvCaller("User:ANONYMOUS", NO_OWNER, false, key -> true, key -> true);
+        store.handle(KvRequest.newBuilder().setTxn(store.txn(put("/a", "x".repeat(20_000), 0))), anonymous);
+        ListResponse before = store.list(ListRequest.newBuilder());
+        store.writeChunkIfDue();
+        store.log.pollFirstEntry();
+
+        store.failOver();
+
+        assertThat(store.list(ListRequest.newBuilder())).isEqualTo(before);
     }
 
     private static KeyCondition.Builder on(String key) {

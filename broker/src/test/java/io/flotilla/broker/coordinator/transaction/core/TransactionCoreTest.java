@@ -519,6 +519,76 @@ class TransactionCoreTest {
         assertThat(enlist(producer, ORDERS).error()).isNull();
     }
 
+    @Test
+    void successorWaitsThreeSecondsForStuckMarkersAndThenFencesTheOpenTransaction() {
+        ProducerIdAndEpoch first = init();
+        enlist(first, ORDERS);
+        ProducerIdAndEpoch second = end(first, true, true).value();
+        enlist(second, BILLS);
+
+        after(2_999);
+        init();
+        assertThat(mustAbort(second, BILLS)).isFalse();
+        after(1);
+        init();
+        assertThat(mustAbort(second, BILLS)).isTrue();
+
+        commitMarkers();
+        after(TIMEOUT_MS);
+        assertThat(phase()).as("nothing is left to time out").isEqualTo(TransactionalIdState.Phase.COMPLETE_COMMIT);
+    }
+
+    @Test
+    void shortTimeoutIsPostponedWhileThePreviousMarkersAreMissing() {
+        ProducerIdAndEpoch first = apply(core.init(ID, 100, ProducerIdAndEpoch.NONE, spareId++, now()))
+                .value();
+        enlist(first, ORDERS);
+        enlist(end(first, true, true).value(), BILLS);
+
+        after(100);
+        assertThat(phase()).isEqualTo(TransactionalIdState.Phase.ONGOING);
+        commitMarkers();
+        after(1_000);
+        assertThat(phase()).isEqualTo(TransactionalIdState.Phase.PREPARE_ABORT);
+    }
+
+    @Test
+    void unusedEpochDoesNotAdmitAnAttemptWithALowerLockToken() {
+        TransactSequence held = sequence(1, "a").toBuilder().setLockToken(7).build();
+        ProducerIdAndEpoch attempt = apply(core.beginAttempt(ID, TIMEOUT_MS, held, NO_OWNER, spareId++, now()))
+                .value();
+        enlist(attempt, ORDERS);
+        apply(core.end(new TransactionCore.End(ID, attempt, true, true, held), spareId++, now()));
+        TransactSequence stale = held.toBuilder().setLockToken(6).build();
+
+        assertRejected(core.beginAttempt(ID, TIMEOUT_MS, stale, NO_OWNER, spareId++, now()), ErrorCode.PRODUCER_FENCED);
+    }
+
+    @Test
+    void epochThatARepeatedCommitHasReturnedIsGivenToNoAttempt() {
+        ProducerIdAndEpoch attempt = begin(1, "a").value();
+        enlist(attempt, ORDERS);
+        apply(core.end(new TransactionCore.End(ID, attempt, true, true, sequence(1, "a")), -1, now()));
+        commitMarkers();
+
+        ProducerIdAndEpoch given = end(attempt, true, true).value();
+
+        assertThat(begin(2, "b").value().epoch()).isGreaterThan(given.epoch());
+    }
+
+    @Test
+    void commitThatReachesTheLastEpochCanBeRepeated() {
+        var producer = new ProducerIdAndEpoch(7, ProducerIdAndEpoch.EPOCH_MAX - 1);
+        core.replay(TransactionSerde.encode(
+                ID,
+                new TransactionalIdState(
+                        ID, producer, ProducerIdAndEpoch.NONE, TIMEOUT_MS, nowMs, 1, null, null, null, 0, NO_OWNER)));
+        enlist(producer, ORDERS);
+        end(producer, true, true);
+
+        assertThat(end(producer, true, true).value()).isEqualTo(new ProducerIdAndEpoch(7, producer.epoch() + 1));
+    }
+
     /** Whether the id has an ongoing transaction, needs markers, is active, and permits early writes. */
     private List<Boolean> facts() {
         return List.of(
