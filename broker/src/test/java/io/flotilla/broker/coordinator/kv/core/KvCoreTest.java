@@ -349,6 +349,42 @@ class KvCoreTest {
         assertThat(store.list(ListRequest.newBuilder())).isEqualTo(before);
     }
 
+    @Test
+    void aFullHistoryStillRecognizesARecentRetry() {
+        IntStream.range(0, 100).forEach(i -> store.write("/other", "v"));
+        var increment = store.txn(add("/n", 1));
+        TxnResponse first = store.commit(increment);
+        IntStream.range(0, 10).forEach(i -> store.write("/other", "v"));
+
+        assertThat(store.commit(increment)).isEqualTo(first);
+    }
+
+    @Test
+    void aReleasedLockReturnsItsShareOfTheReserve() {
+        store.write("/big", "x".repeat(60_000));
+        store.core.setBytesMax(16_384);
+        long lease = store.grant(1_000);
+        store.unlock("/l", store.lock("/l", lease, "first", false).getToken());
+
+        assertThat(store.lock("/l", lease, "second", false).getHeld()).isTrue();
+    }
+
+    @Test
+    void eachSnapshotCopiesAllLeasesAndOnlyItsLastChunkTrimsTheLog() {
+        IntStream.range(0, 100).forEach(i -> store.grant(1_000));
+        for (int snapshot = 0; snapshot < 3; snapshot++) {
+            store.write("/a", "x".repeat(20_000));
+            store.core.writeChunk();
+            assertThat(store.core.onChunkCommitted()).isEmpty();
+            IntStream.range(0, 9).forEach(chunk -> store.writeChunkIfDue());
+            assertThat(store.core.isChunkDue()).isFalse();
+        }
+
+        assertThat(store.log.firstKey()).isGreaterThan(100);
+        store.failOver();
+        assertThat(store.core.describe().getLeases()).isEqualTo(100);
+    }
+
     private static KeyCondition.Builder on(String key) {
         return KeyCondition.newBuilder().setKey(key);
     }
