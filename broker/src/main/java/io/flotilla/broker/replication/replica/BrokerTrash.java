@@ -337,6 +337,17 @@ public final class BrokerTrash {
                 .map(directory -> storageError("log directory " + directory.name() + " is offline"));
     }
 
+    private Optional<FlotillaError> loadEntries() {
+        List<String> incomplete = directories.stream()
+                .filter(directory ->
+                        !directory.health().isOffline() && !directory.trash().loadEntries())
+                .map(LogDirectory::name)
+                .toList();
+        return incomplete.isEmpty()
+                ? Optional.empty()
+                : Optional.of(storageError("it cannot read all of the trash in " + incomplete + "; see its log"));
+    }
+
     private static FlotillaError storageError(String message) {
         return FlotillaError.notApplied(ErrorCode.KAFKA_STORAGE_ERROR, message);
     }
@@ -353,6 +364,7 @@ public final class BrokerTrash {
         var response = ListTrashResponse.newBuilder();
         checkCaughtUp(request.getMinRevision())
                 .or(this::checkOnline)
+                .or(this::loadEntries)
                 .ifPresent(error -> response.setError(Errors.toMessage(error)));
         if (request.getRooms()) {
             return addRooms(response).build();
@@ -476,7 +488,8 @@ public final class BrokerTrash {
     public PurgeTrashResponse purge(PurgeTrashRequest request) {
         Optional<FlotillaError> error = checkCaughtUp(request.getMinRevision())
                 .or(() -> deleteStrayLogs(request.getTopic()))
-                .or(() -> checkInSync(request.getTopic()));
+                .or(() -> checkInSync(request.getTopic()))
+                .or(this::loadEntries);
         int purged = 0;
         for (LogDirectory directory : directories) {
             try {

@@ -16,6 +16,7 @@ import io.flotilla.proto.v1.TrashedSegment;
 import io.flotilla.proto.v1.TrashedTopic;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -91,6 +92,9 @@ public final class Trash {
     /** The sum of {@link TrashEntries#parts}. */
     private long parts;
 
+    /** Whether every entry on the disk is in {@code entries}. Written under this. */
+    private volatile boolean loaded = true;
+
     private boolean hasDurableFolder;
     private long nextCrowdedWarningMs;
 
@@ -135,15 +139,31 @@ public final class Trash {
             trash.attempt("read", () -> {
                 trash.topics.load(disk);
                 trash.lastNumber = trash.topics.sparedNumber();
-                disk.list(FOLDER).forEach(trash::loadEntry);
             });
+            trash.loaded = false;
+            trash.loadEntries();
         }
         return trash;
     }
 
+    /** Reads the entries that a disk error has kept from being read. Returns false if some still cannot be. */
+    public boolean loadEntries() {
+        if (!loaded) {
+            synchronized (this) {
+                List<String> names = new ArrayList<>();
+                boolean complete = attempt("read", () -> names.addAll(disk.list(FOLDER)));
+                for (String name : names) {
+                    complete &= attempt("read", () -> loadEntry(name));
+                }
+                loaded = complete;
+            }
+        }
+        return loaded;
+    }
+
     private void loadEntry(String name) {
         Long number = Longs.tryParse(name);
-        if (number != null) {
+        if (number != null && !entries.containsKey(number)) {
             lastNumber = Math.max(lastNumber, number);
             TrashEntry entry = files(number).read();
             if (entry == null) {

@@ -11,6 +11,7 @@ import io.flotilla.broker.storage.ForwardingDisk;
 import io.flotilla.broker.storage.file.DirectoryHealth;
 import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.disk.DiskFile;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.proto.internal.v1.StoredLimits;
 import io.flotilla.proto.v1.TrashCause;
@@ -193,6 +194,29 @@ class TrashTest {
 
         deleteTopics("b");
 
+        assertThat(entries()).containsExactly("a", "b");
+    }
+
+    @Test
+    void unreadableEntryHidesNoOtherAndIsReadOnceTheDiskRecovers() {
+        deleteTopics("a", "b");
+        Set<String> unreadable = new HashSet<>(Set.of("trash/" + trash.entries().firstKey() + "/entry"));
+        var faulty = new ForwardingDisk(disk) {
+            @Override
+            public DiskFile open(String path) {
+                if (unreadable.contains(path)) {
+                    throw new DiskException(DiskException.Kind.IO, "Input/output error");
+                }
+                return super.open(path);
+            }
+        };
+
+        trash = Trash.load(faulty, health, RESERVE_BYTES);
+
+        assertThat(entries()).containsExactly("b");
+        assertThat(trash.loadEntries()).isFalse();
+        unreadable.clear();
+        assertThat(trash.loadEntries()).isTrue();
         assertThat(entries()).containsExactly("a", "b");
     }
 
