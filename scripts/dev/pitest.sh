@@ -4,7 +4,7 @@
 # Usage: pitest.sh [CLASSES [TESTS]]
 #
 #   CLASSES  a package, or a class, below io.flotilla, such as broker.coordinator.kv.core. Separate several with commas.
-#            Default: all the code that decides about data, which takes about an hour on two cores
+#            Default: all the code that decides about data, which takes over an hour on two cores
 #   TESTS    the packages or classes of the tests, in the same module (default: CLASSES)
 #
 # Tests that are tagged "system" or "slow" do not run. Prints each surviving mutant and the share of killed ones. The report with

@@ -17,6 +17,7 @@ public interface Disk {
     /** Names of files and directories in {@code directory}, sorted. */
     List<String> list(String directory);
 
+    /** Throws DiskException if the disk cannot tell, because callers delete or skip data when a file is missing. */
     boolean exists(String path);
 
     /** True when the path is a directory; false for files and for what does not exist. */

@@ -13,14 +13,17 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -105,12 +108,31 @@ public final class FileDisk implements Disk {
 
     @Override
     public boolean exists(String path) {
-        return Files.exists(resolve(path));
+        return attributes(resolve(path)).isPresent();
     }
 
     @Override
     public boolean isDirectory(String path) {
-        return Files.isDirectory(resolve(path));
+        return isDirectory(resolve(path));
+    }
+
+    private static boolean isDirectory(Path path) {
+        return attributes(path).filter(BasicFileAttributes::isDirectory).isPresent();
+    }
+
+    /** Empty only if there is no such file. {@link Files#exists} says that after an I/O error too. */
+    private static Optional<BasicFileAttributes> attributes(Path path) {
+        try {
+            return Optional.of(Files.readAttributes(path, BasicFileAttributes.class));
+        } catch (NoSuchFileException _) {
+            return Optional.empty();
+        } catch (IOException e) {
+            Path parent = path.getParent();
+            if (parent != null && !isDirectory(parent)) {
+                return Optional.empty(); // ENOTDIR has no exception of its own
+            }
+            throw Failures.of("cannot examine " + path, e);
+        }
     }
 
     @Override
@@ -169,8 +191,8 @@ public final class FileDisk implements Disk {
     public void rename(String from, String to) {
         var source = resolve(from);
         var target = resolve(to);
-        boolean directory = Files.isDirectory(source);
-        if (directory && Files.exists(target)) {
+        boolean directory = isDirectory(source);
+        if (directory && exists(to)) {
             throw new DiskException(Kind.ALREADY_EXISTS, target + " exists");
         }
         try {

@@ -30,6 +30,17 @@ class FileDiskTest {
                         DiskException.class, e -> assertThat(e.kind()).isEqualTo(kind));
     }
 
+    @Test
+    void pathThatCannotBeExaminedIsNotReportedAsMissing() throws Exception {
+        Files.createSymbolicLink(temp.resolve("a/b/loop"), Path.of("loop"));
+        disk.create("file").close();
+
+        assertFails(Kind.IO, () -> disk.exists("loop"));
+        assertFails(Kind.IO, () -> disk.isDirectory("loop/folder"));
+        assertThat(disk.exists("missing/below")).isFalse();
+        assertThat(disk.exists("file/below/that")).isFalse();
+    }
+
     private static ByteBuffer bytes(int... values) {
         var buffer = ByteBuffer.allocate(values.length);
         for (int value : values) {
