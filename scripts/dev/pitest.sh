@@ -37,7 +37,7 @@ patterns() { say "io.flotilla.${1//,/*,io.flotilla.}*"; }
 # mutate CLASSES [TESTS]
 mutate() {
   local module report=$FLOTILLA_ROOT/target/pitest/${1%%,*}
-  module=$(find ./*/src/main/java -path "*/io/flotilla/$(tr . / <<<"${1%%,*}")*" | cut -d/ -f2 | head -n 1)
+  module=$(find ./*/src/main/java -path "*/io/flotilla/$(tr . / <<<"${1%%,*}")*" | cut -d/ -f2 | sed -n 1p)
   [ -n "$module" ] || die "there is no package or class io.flotilla.${1%%,*}"
   rm -rf "$report"
   mkdir -p "$report"
