@@ -253,7 +253,7 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
             describe(observer);
             return;
         }
-        commands.submit(Command.newBuilder()
+        var unused = commands.submit(Command.newBuilder()
                         .setNoop(NoopCommand.getDefaultInstance())
                         .build())
                 .whenComplete((result, failure) -> {
