@@ -550,10 +550,11 @@ class TopicRestoreTest {
             run("finished", AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT);
             run("dead", AcknowledgeType.ACKNOWLEDGE_TYPE_REJECT);
             run("failed", AcknowledgeType.ACKNOWLEDGE_TYPE_RELEASE);
-            Await.until(
-                    "the dead letter is written",
-                    TIMEOUT,
-                    () -> queues.describeQueue("jobs").deadLetters().orElse(0) == 1);
+            // A checkpoint between the letter's write and the job's end restores both, and so repeats the letter.
+            Await.until("the dead letter is written, and its job is finished", TIMEOUT, () -> {
+                var queue = queues.describeQueue("jobs");
+                return queue.deadLetters().orElse(0) == 1 && queue.deadLettering() == 0;
+            });
             jobs.publishTo("jobs", StubQueue.record("ready"));
         }
         List<ConfigEntry> configs = site.cluster.admin().describeConfigs(ConfigResource.group("jobs"));
