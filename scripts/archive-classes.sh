@@ -7,8 +7,10 @@
 # startup takes about twice as long. Runs a small cluster on loopback for a few seconds.
 # Creating the archive at the first start would slow that start. Without it, the launcher creates a smaller one for tools only.
 set -euo pipefail
+self=${BASH_SOURCE[0]}
+while [ -L "$self" ]; do to=$(readlink "$self"); [[ $to == /* ]] || to=$(dirname "$self")/$to; self=$to; done
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "$self")/lib.sh"
 
 no_options "$@"
 require_java

@@ -8,8 +8,10 @@
 #
 # Exits with 0 if every node is running and every replica is in sync, and with 1 otherwise.
 set -euo pipefail
+self=${BASH_SOURCE[0]}
+while [ -L "$self" ]; do to=$(readlink "$self"); [[ $to == /* ]] || to=$(dirname "$self")/$to; self=$to; done
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "$self")/lib.sh"
 # shellcheck source=scripts/lib/hosts.sh
 . "$FLOTILLA_SCRIPTS/lib/hosts.sh"
 # shellcheck source=scripts/lib/secrets.sh

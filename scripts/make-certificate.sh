@@ -16,8 +16,10 @@
 #
 # To renew all certificates of a cluster, or to replace its CA, see renew-certificates.sh.
 set -euo pipefail
+self=${BASH_SOURCE[0]}
+while [ -L "$self" ]; do to=$(readlink "$self"); [[ $to == /* ]] || to=$(dirname "$self")/$to; self=$to; done
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "$self")/lib.sh"
 
 # subject_name OPTION HOST
 subject_name() {

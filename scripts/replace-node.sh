@@ -16,8 +16,10 @@
 #
 # FLOTILLA_HEAP and FLOTILLA_OPTS default to those of a running node.
 set -euo pipefail
+self=${BASH_SOURCE[0]}
+while [ -L "$self" ]; do to=$(readlink "$self"); [[ $to == /* ]] || to=$(dirname "$self")/$to; self=$to; done
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "$self")/lib.sh"
 # shellcheck source=scripts/lib/hosts.sh
 . "$FLOTILLA_SCRIPTS/lib/hosts.sh"
 # shellcheck source=scripts/lib/secrets.sh

@@ -45,8 +45,10 @@
 # FLOTILLA_HEAP and FLOTILLA_OPTS (JVM options) are passed to the nodes. Local nodes that share fewer than two cores each
 # run without the C2 compiler unless FLOTILLA_OPTS sets -XX:TieredStopAtLevel.
 set -euo pipefail
+self=${BASH_SOURCE[0]}
+while [ -L "$self" ]; do to=$(readlink "$self"); [[ $to == /* ]] || to=$(dirname "$self")/$to; self=$to; done
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "$self")/lib.sh"
 started=$(now_ms)
 # shellcheck source=scripts/lib/hosts.sh
 . "$FLOTILLA_SCRIPTS/lib/hosts.sh"

@@ -19,8 +19,10 @@
 #   --dry-run          print the commands without running them; it neither looks for the nodes nor checks the cluster
 #   --hosts HOST,...   see start-cluster.sh for this and the ssh options; a single host may be given
 set -euo pipefail
+self=${BASH_SOURCE[0]}
+while [ -L "$self" ]; do to=$(readlink "$self"); [[ $to == /* ]] || to=$(dirname "$self")/$to; self=$to; done
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "$self")/lib.sh"
 # shellcheck source=scripts/lib/hosts.sh
 . "$FLOTILLA_SCRIPTS/lib/hosts.sh"
 # shellcheck source=scripts/lib/secrets.sh

@@ -135,6 +135,33 @@ class LauncherTest {
                 .isEqualTo(Shell.run(Map.of("NAME", path), prefix + "realpath -m \"$NAME\""));
     }
 
+    /**
+     * The relative link is in a directory that is a link itself, so its ".." is not that directory's apparent parent.
+     */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "archive-classes",
+                "cluster-status",
+                "make-certificate",
+                "renew-certificates",
+                "replace-node",
+                "start-cluster",
+                "stop-cluster",
+                "upgrade-cluster"
+            })
+    void packagedScriptRunsThroughLinks(String name) throws Exception {
+        Path real = Files.createDirectories(folder.resolve("my apps/bin"));
+        Files.createSymbolicLink(real.resolveSibling("absolute"), SCRIPTS.resolve(name + ".sh"));
+        Files.createSymbolicLink(real.resolve("relative"), Path.of("../absolute"));
+        Path bin = Files.createSymbolicLink(folder.resolve("bin"), real);
+
+        Shell.Run run = Shell.run(Map.of(), bin + "/relative --help");
+
+        assertThat(run.code()).as(run.output()).isZero();
+        assertThat(run.output()).contains("Usage: " + name + ".sh");
+    }
+
     /** After a restart, members' sessions run down while the coordinator loads its classes. */
     @Test
     void classArchiveCoversTheGroupCoordinator() throws Exception {
