@@ -14,12 +14,15 @@ import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.LocalDateTime;
 import java.time.OffsetDateTime;
-import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.DateTimeParseException;
+import java.time.format.ResolverStyle;
+import java.time.temporal.ChronoField;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -30,6 +33,18 @@ import org.jspecify.annotations.Nullable;
 /** Computes the new offsets of an empty group, clamped to each partition's range. Not thread-safe. */
 final class OffsetReset {
     private static final Clock CLOCK = new SystemClock();
+
+    /** A lenient offset is Z, +05, +05:30 or +0530, which is how {@code date +%z} prints it. */
+    private static final DateTimeFormatter DATE_TIME = new DateTimeFormatterBuilder()
+            .parseCaseInsensitive()
+            .append(DateTimeFormatter.ISO_LOCAL_DATE_TIME)
+            .optionalStart()
+            .parseLenient()
+            .appendOffset("+HH", "Z")
+            .optionalEnd()
+            .parseDefaulting(ChronoField.OFFSET_SECONDS, 0)
+            .toFormatter(Locale.ROOT)
+            .withResolverStyle(ResolverStyle.STRICT);
 
     private final Admin admin;
     private final ResetOptions options;
@@ -153,14 +168,10 @@ final class OffsetReset {
     static Instant instant(@Nullable String text) throws CommandFailure {
         String given = text == null ? "" : text;
         try {
-            return LocalDateTime.parse(given).toInstant(ZoneOffset.UTC);
-        } catch (DateTimeParseException noLocalTime) {
-            try {
-                return OffsetDateTime.parse(given).toInstant();
-            } catch (DateTimeParseException e) {
-                throw new CommandFailure(
-                        "--to-datetime: '" + given + "' is not a valid timestamp, such as 2026-11-30T21:00:00.000");
-            }
+            return OffsetDateTime.parse(given, DATE_TIME).toInstant();
+        } catch (DateTimeParseException e) {
+            throw new CommandFailure(
+                    "--to-datetime: '" + given + "' is not a valid timestamp, such as 2026-11-30T21:00:00.000");
         }
     }
 
