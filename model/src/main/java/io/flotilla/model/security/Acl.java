@@ -1,6 +1,7 @@
 package io.flotilla.model.security;
 
 import java.util.Comparator;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
@@ -16,7 +17,7 @@ public record Acl(ResourcePattern pattern, String principal, String host, AclOpe
     public static final String ANY_USER = USER + "*";
     public static final String ANY_HOST = "*";
 
-    /** Addresses are compared as text, so only the form that a broker reports can match. */
+    /** An ALLOW compares addresses as text, so only the form that a broker reports can match. */
     private static final Pattern HOSTS = Pattern.compile("\\*|((0|[1-9]\\d{0,2})\\.){3}(0|[1-9]\\d{0,2})"
             + "|((0|[1-9a-f][0-9a-f]{0,3}):){7}(0|[1-9a-f][0-9a-f]{0,3})");
 
@@ -46,13 +47,38 @@ public record Acl(ResourcePattern pattern, String principal, String host, AclOpe
         return host.indexOf('/') >= 0;
     }
 
+    /**
+     * Throws IllegalArgumentException if no client has this host: an IPv4-mapped address, or one with a number above
+     * 255. Only new ACLs are checked, because stored ones must still load.
+     */
+    public void checkHostIsPossible() {
+        if (!host.equals(ANY_HOST)
+                && !hasHostRange()
+                && IpRange.ofAddress(host)
+                        .filter(ip -> ip.ipv6() == hasIpv6Host())
+                        .isEmpty()) {
+            throw new IllegalArgumentException("no client has the address '" + host
+                    + "'; write an IPv4 address as four numbers from 0 to 255, such as 192.0.2.1");
+        }
+    }
+
     /** Whether it applies to a client with this IP address. */
     public boolean coversHost(String address) {
-        return hasHostRange()
-                ? IpRange.ofPeer(address)
-                        .filter(IpRange.ofCidr(host).orElseThrow()::contains)
-                        .isPresent()
-                : host.equals(ANY_HOST) || host.equals(address);
+        if (hasHostRange()) {
+            return contains(IpRange.ofCidr(host), address);
+        }
+        // The text differs if the host is IPv4-mapped, or the client's address has a zone. A DENY must still apply.
+        return host.equals(ANY_HOST)
+                || host.equals(address)
+                || (!allow && hasIpv6Host() && contains(IpRange.ofAddress(host), address));
+    }
+
+    private boolean hasIpv6Host() {
+        return host.indexOf(':') >= 0;
+    }
+
+    private static boolean contains(Optional<IpRange> range, String address) {
+        return IpRange.ofPeer(address).filter(range.orElseThrow()::contains).isPresent();
     }
 
     @Override

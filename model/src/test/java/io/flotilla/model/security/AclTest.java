@@ -52,6 +52,25 @@ class AclTest {
                 .isEqualTo(covered);
     }
 
+    /**
+     * Stored and mirrored ACLs can have these hosts. Such an ALLOW has never granted anything, and must not begin to.
+     */
+    @ParameterizedTest
+    @CsvSource({
+        "0:0:0:0:0:ffff:c000:201, 192.0.2.1, true",
+        "0:0:0:0:0:ffff:c000:201, 192.0.2.2, false",
+        "fe80:0:0:0:0:0:0:1, fe80:0:0:0:0:0:0:1%2, true",
+        "fe80:0:0:0:0:0:0:1, fe80:0:0:0:0:0:0:2%2, false",
+        "fe80:0:0:0:0:0:0:1, '', false",
+        "192.0.2.256, '', false"
+    })
+    void onlyADenyCoversAnotherSpellingOfItsAddress(String host, String client, boolean denied) {
+        assertThat(new Acl(ORDERS, "User:a", host, READ, false).coversHost(client))
+                .isEqualTo(denied);
+        assertThat(new Acl(ORDERS, "User:a", host, READ, true).coversHost(client))
+                .isFalse();
+    }
+
     @ParameterizedTest
     @CsvSource({
         "TOPIC, '', User:a, *, resource name",

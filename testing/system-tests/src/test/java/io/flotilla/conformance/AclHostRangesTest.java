@@ -32,6 +32,8 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The host of an ACL can be a range of addresses (KIP-1276). */
 class AclHostRangesTest {
@@ -73,6 +75,23 @@ class AclHostRangesTest {
                 .hasCauseInstanceOf(InvalidRequestException.class);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"127.0.0.256", "0:0:0:0:0:ffff:7f00:1"})
+    void aHostThatNoClientHasIsRejectedByEveryProtocol(String host) throws Exception {
+        var valid = binding("t", "0:0:0:0:0:0:0:1", AclPermissionType.DENY);
+        var invalid = binding("t", host, AclPermissionType.DENY);
+        var results = kafka.createAcls(List.of(valid, invalid)).values();
+        String deny = " --topic t --deny-principal User:a --deny-host " + host;
+
+        results.get(valid).get();
+        assertThatThrownBy(results.get(invalid)::get).hasCauseInstanceOf(InvalidRequestException.class);
+        assertThat(Command.run(("acls --add --bootstrap-server " + NODE.address(1) + deny).split(" "))
+                        .output())
+                .contains("INVALID_REQUEST", host);
+        assertThat(acls("--list")).doesNotContain(host);
+        assertThat(acls("--remove --force" + deny)).contains("removed 0 ACLs");
+    }
+
     @Test
     void theCommandAddsListsAndRemovesARange() {
         String acl = " --topic t --allow-principal User:a --allow-host 2001:db8::/32 --operation Read";
@@ -106,10 +125,14 @@ class AclHostRangesTest {
     }
 
     private void add(String topic, String host, AclPermissionType permission) throws Exception {
-        var acl = new org.apache.kafka.common.acl.AclBinding(
+        kafka.createAcls(List.of(binding(topic, host, permission))).all().get();
+    }
+
+    private static org.apache.kafka.common.acl.AclBinding binding(
+            String topic, String host, AclPermissionType permission) {
+        return new org.apache.kafka.common.acl.AclBinding(
                 new ResourcePattern(ResourceType.TOPIC, topic, PatternType.LITERAL),
                 new AccessControlEntry("User:*", host, AclOperation.ALL, permission));
-        kafka.createAcls(List.of(acl)).all().get();
     }
 
     private static String acls(String arguments) {

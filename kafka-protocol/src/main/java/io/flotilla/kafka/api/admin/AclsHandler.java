@@ -64,6 +64,7 @@ public record AclsHandler(KafkaContext context, KafkaRequest request, CallContex
                         .orElseThrow(() -> new IllegalArgumentException(
                                 "an ACL has an empty name, or an unknown resource type, operation or permission"))
                         .toAcl();
+                valid.checkHostIsPossible();
                 if (AclFilter.of(valid).needsKafkaParity()
                         && context.image().featureLevel() < FeatureRange.KAFKA_PARITY) {
                     throw new IllegalArgumentException("an ACL for " + valid.operation() + " on "

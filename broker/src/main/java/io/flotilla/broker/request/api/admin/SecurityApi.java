@@ -57,7 +57,8 @@ public final class SecurityApi {
     public CompletableFuture<CreateAclsResponse> createAcls(CreateAclsRequest request, CallContext caller) {
         return ifAllowed(caller, ALTER, () -> {
             requireAuthorizer();
-            checked(request.getAclsList()).forEach(SecurityMessages::acl);
+            checked(request.getAclsList())
+                    .forEach(acl -> SecurityMessages.acl(acl).checkHostIsPossible());
             return alter(
                             SecurityOperation.newBuilder().addAllCreateAcls(request.getAclsList()),
                             request.getRequestId(),
