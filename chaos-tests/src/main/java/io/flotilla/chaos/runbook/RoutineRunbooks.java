@@ -105,7 +105,7 @@ record RoutineRunbooks(Deployment deployment, Operator operator) {
 
     private void upgrade() throws IOException, InterruptedException {
         operator.open("upgrading.md").runAll();
-        operator.open("upgrading.md#version-020").runAll();
+        operator.open("upgrading.md#feature-levels").runAll();
     }
 
     private void voters() throws IOException, InterruptedException {
