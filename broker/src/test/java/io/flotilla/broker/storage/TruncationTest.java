@@ -12,6 +12,7 @@ import io.flotilla.broker.storage.segment.TimestampedOffset;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.sim.disk.PowerLostError;
+import io.flotilla.sim.disk.SimulatedView;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
@@ -104,6 +105,32 @@ class TruncationTest {
                 assertThat(world.content()).isEqualTo(written.subList(0, (int) log.logEnd()));
             }
         }
+    }
+
+    /** The segment is the only one and has no index file, so no deletion syncs its folder. */
+    @Test
+    void markerIsDurableBeforeAnyRecordIsRemovedAndMakesRecoveryFinishTheCut() {
+        String segment = "p/" + LogFileNames.name(START, LogFileNames.SEGMENT);
+        int interruptedCuts = 0;
+        boolean finished = false;
+        for (int operations = 0; !finished; operations++) {
+            var world = new LogOnDisk(LogOnDisk.SMALL);
+            world.log.truncateFullyAndStartAt(START);
+            world.append(0, Batches.at(1), Batches.at(2));
+            world.sync();
+            int written = world.disk.seen().size(segment);
+            world.disk.failPowerAfter(operations, () -> {});
+            finished = catchThrowableOfType(PowerLostError.class, () -> world.log.truncateTo(START + 1)) == null;
+            world.disk.restorePower();
+
+            if (!finished && world.disk.seen().size(segment) < written) {
+                interruptedCuts++;
+                assertThat(world.disk.stored().names("p")).contains(LogFileNames.TRUNCATION_MARKER);
+                assertThat(world.kill().logEnd()).isEqualTo(START + 1);
+                assertThat(world.disk.stored().files("p")).noneMatch(SimulatedView.File::mayGrowBack);
+            }
+        }
+        assertThat(interruptedCuts).isPositive();
     }
 
     /** Three batches of a producer fill a segment. */
