@@ -108,6 +108,28 @@ class RemovedRangesTest {
     }
 
     @Test
+    void anObjectIsNotMergedWithOneThatTheOldestCheckpointKeeps() {
+        trim(1);
+        retain(1, 6);
+        trim(2);
+        retain(6, 8, 2L);
+        trim(3);
+
+        retain(6, 9);
+        assertThat(deletable()).containsExactly(List.of(0L));
+    }
+
+    @Test
+    void aPageIsNeededHoweverManyRangesItIsSplitInto() {
+        for (int offset = 1; offset < 4; offset++) {
+            retain(1, 5 + offset);
+            trim(offset);
+
+            assertThat(core.needsPage(fixture.partition, 7)).isTrue();
+        }
+    }
+
+    @Test
     void aRangeThatHasChangedSinceThePlanIsNotSplit() {
         var planned = trim(1);
 
