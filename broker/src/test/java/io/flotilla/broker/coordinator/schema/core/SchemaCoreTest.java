@@ -1,10 +1,8 @@
 package io.flotilla.broker.coordinator.schema.core;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.proto.internal.v1.AddVersion;
 import io.flotilla.proto.internal.v1.FoundSchema;
@@ -14,18 +12,13 @@ import io.flotilla.proto.internal.v1.RemoveVersions;
 import io.flotilla.proto.internal.v1.SchemaRecord;
 import io.flotilla.proto.internal.v1.SchemaStoreRequest;
 import io.flotilla.proto.internal.v1.SchemaStoreResponse;
-import io.flotilla.proto.internal.v1.StoredSchema;
 import io.flotilla.proto.v1.Compatibility;
 import io.flotilla.proto.v1.ConfigureSubjectRequest;
-import io.flotilla.proto.v1.DescribeSubjectResponse;
-import io.flotilla.proto.v1.GetSchemaRequest;
 import io.flotilla.proto.v1.GetSchemaVersionRequest;
 import io.flotilla.proto.v1.ListSubjectsRequest;
 import io.flotilla.proto.v1.ListSubjectsResponse;
 import io.flotilla.proto.v1.Schema;
-import io.flotilla.proto.v1.SchemaImport;
 import io.flotilla.proto.v1.SchemaMetadata;
-import io.flotilla.proto.v1.SchemaReference;
 import io.flotilla.proto.v1.SchemaType;
 import io.flotilla.proto.v1.SchemaVersion;
 import io.flotilla.proto.v1.Subject;
@@ -33,12 +26,8 @@ import io.flotilla.proto.v1.SubjectMode;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -46,13 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class SchemaCoreTest {
-    private final List<CoordinatorRecord> log = new ArrayList<>();
-    private long bytesMax = 1 << 20;
-    private boolean copying;
-    private boolean hasSpace = true;
-    private SchemaCore core = newCore();
-
+class SchemaCoreTest extends SchemaFixture {
     @Test
     void anIdDependsOnTheHashAlone() {
         SchemaVersion first = add(version("a", "0123456789abcdef"));
@@ -483,102 +466,12 @@ class SchemaCoreTest {
                 .containsExactly("mine", "mine-old");
     }
 
-    private void replay(SchemaRecord.Builder record) {
-        core.replay(new CoordinatorRecord(new byte[0], record.build().toByteArray()));
-    }
+    @Test
+    void aSchemaWithoutPropertiesHasNoMetadata() {
+        SchemaVersion added = add(version("a", "one"));
 
-    private SchemaCore newCore() {
-        return new SchemaCore(() -> bytesMax, subject -> copying, "orders"::equals);
-    }
-
-    /** Replays the last record of each key, in the reverse order of the keys: subjects come before their schemas. */
-    private void reloadCompacted() {
-        NavigableMap<String, CoordinatorRecord> last = new TreeMap<>();
-        log.forEach(record -> last.put(new String(record.key(), UTF_8), record));
-        core = newCore();
-        last.descendingMap().values().forEach(core::replay);
-    }
-
-    private SchemaStoreResponse run(SchemaStoreRequest.Builder request) {
-        SchemaStoreResponse response = core.handle(request.build(), subject -> true, hasSpace);
-        log.addAll(core.takeRecords());
-        return response;
-    }
-
-    private DescribeSubjectResponse describe(String name) {
-        return run(SchemaStoreRequest.newBuilder()
-                        .setRead(ReadSubject.newBuilder().setSubject(name)))
-                .getRead()
-                .getDescription();
-    }
-
-    private Subject subject(String name) {
-        return describe(name).getSubject();
-    }
-
-    /** A request that was checked against the subject as it is now. The text stands for its own hash. */
-    private AddVersion.Builder version(String subject, String text) {
-        return AddVersion.newBuilder()
-                .setSubject(subject)
-                .setSchema(StoredSchema.newBuilder()
-                        .setHash(ByteString.copyFrom(Arrays.copyOf(text.getBytes(UTF_8), 32)))
-                        .setSchema(Schema.newBuilder().setText(text)))
-                .setCheckedLevel(describe(subject).getEffective().getCompatibility())
-                .addAllCheckedVersions(subject(subject).getVersionsList());
-    }
-
-    private AddVersion.Builder imported(String subject, String text, int id, int version) {
-        return version(subject, text)
-                .setImported(
-                        SchemaImport.newBuilder().setId(id).setVersion(version).setForce(true));
-    }
-
-    private static AddVersion.Builder referencing(AddVersion.Builder request, String subject, int id) {
-        request.getSchemaBuilder()
-                .addReferenceIds(id)
-                .getSchemaBuilder()
-                .addReferences(SchemaReference.newBuilder()
-                        .setName(subject)
-                        .setSubject(subject)
-                        .setVersion(1));
-        return request;
-    }
-
-    private SchemaVersion add(AddVersion.Builder request) {
-        return run(SchemaStoreRequest.newBuilder().setAdd(request)).getAdd().getVersion();
-    }
-
-    private void remove(String subject, boolean permanent) {
-        run(SchemaStoreRequest.newBuilder()
-                .setDelete(RemoveVersions.newBuilder()
-                        .setSubject(subject)
-                        .addAllVersions(subject(subject).getVersionsList())
-                        .setPermanent(permanent)));
-    }
-
-    private void remove(String subject, SchemaVersion version) {
-        run(SchemaStoreRequest.newBuilder()
-                .setDelete(RemoveVersions.newBuilder().setSubject(subject).addVersions(version)));
-    }
-
-    private SchemaVersion readOldest(String subject) {
-        var request = GetSchemaVersionRequest.newBuilder().setSubject(subject).setVersion(Subjects.OLDEST);
-        return run(SchemaStoreRequest.newBuilder().setVersion(request))
-                .getVersion()
-                .getVersion();
-    }
-
-    private void configure(ConfigureSubjectRequest.Builder request) {
-        run(SchemaStoreRequest.newBuilder().setConfigure(request));
-    }
-
-    private FoundSchema get(int id, Predicate<String> mayDescribe) {
-        return core.handle(
-                        SchemaStoreRequest.newBuilder()
-                                .setGet(GetSchemaRequest.newBuilder().setId(id))
-                                .build(),
-                        mayDescribe,
-                        hasSpace)
-                .getGet();
+        assertThat(added.hasSchema()).isFalse();
+        assertThat(get(added.getId(), subject -> true).getSchema().getSchema())
+                .isEqualTo(Schema.newBuilder().setText("one").build());
     }
 }
