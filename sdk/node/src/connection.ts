@@ -236,6 +236,8 @@ export class Retry {
   maybeApplied = false;
   readonly #deadline: number;
   #delayMs = 20;
+  /** Of the retried errors, the last other than a timeout, or else the first timeout. */
+  #cause?: FlotillaError;
 
   constructor(
     private readonly connection: Connection,
@@ -254,8 +256,19 @@ export class Retry {
     error.maybeApplied = this.maybeApplied ||= error.maybeApplied;
     const delayMs = (this.#delayMs * (1 + Math.random())) / 2;
     this.#delayMs = Math.min(2 * this.#delayMs, 1_000);
-    if (!error.retriable || delayMs >= this.leftMs() || !(await sleep(delayMs, this.stop))) throw error;
+    if (!error.retriable || delayMs >= this.leftMs() || !(await sleep(delayMs, this.stop))) throw this.withCause(error);
+    if (!this.#cause || error.reason !== "REQUEST_TIMED_OUT") this.#cause = error;
     this.connection.warnOfRetry(error);
+  }
+
+  /** The last attempts have little time left, so their timeouts say less than the error before them. */
+  withCause(error: FlotillaError): FlotillaError {
+    const cause = this.#cause && `${this.#cause.reason}: ${this.#cause.message}`;
+    if (!cause || error.reason !== "REQUEST_TIMED_OUT" || `${error.reason}: ${error.message}`.includes(cause)) {
+      return error;
+    }
+    const message = `${error.message}; an earlier attempt failed with ${cause}`;
+    return new FlotillaError(error.reason, message, error.retriable, error.maybeApplied);
   }
 }
 

@@ -163,7 +163,7 @@ class Request extends Retry {
     if (!result?.error) return result ?? error;
     const own = fromMessage({ ...result.error, message: result.error.message || error.message });
     own.maybeApplied ||= this.maybeApplied;
-    return own;
+    return this.withCause(own);
   }
 
   mayHaveStored(index: number, error: FlotillaError): boolean {

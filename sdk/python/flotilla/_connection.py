@@ -300,6 +300,8 @@ class Retry:
         self._stop = stop or connection.closed
         self._attempt = attempt
         self._delay = 0.02
+        # Of the retried errors, the last other than a timeout, or else the first timeout.
+        self._cause: Error | None = None
         self.maybe_applied = False
 
     def attempt_seconds(self, patience: float) -> float:
@@ -311,8 +313,17 @@ class Retry:
         delay = self._delay * random.uniform(0.5, 1)
         self._delay = min(2 * self._delay, 1)
         if not error.retriable or time.monotonic() + delay >= self._deadline or self._stop.wait(delay):
-            raise error
+            raise self.with_cause(error)
+        if self._cause is None or error.reason != "REQUEST_TIMED_OUT":
+            self._cause = error
         self._connection.warn(error)
+
+    def with_cause(self, error: Error) -> Error:
+        """The last attempts have little time left, so their timeouts say less than the error before them."""
+        if self._cause is None or error.reason != "REQUEST_TIMED_OUT" or str(self._cause) in str(error):
+            return error
+        message = f"{error.message}; an earlier attempt failed with {self._cause}"
+        return Error(error.reason, message, error.retriable, error.maybe_applied)
 
 
 class StubChannel:

@@ -206,7 +206,8 @@ class _Request(Retry):
         if (known := self.known[index]) is None or not known.HasField("error"):
             return error if known is None else known
         own = _errors.from_message(known.error)
-        return Error(own.reason, own.message or error.message, own.retriable, own.maybe_applied or self.maybe_applied)
+        maybe_applied = own.maybe_applied or self.maybe_applied
+        return self.with_cause(Error(own.reason, own.message or error.message, own.retriable, maybe_applied))
 
     def may_have_stored(self, index: int, error: Error) -> bool:
         known = self.known[index]

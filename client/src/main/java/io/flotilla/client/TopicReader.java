@@ -16,6 +16,7 @@ import io.flotilla.proto.v1.UnreadableRecord;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -141,8 +142,9 @@ public final class TopicReader implements AutoCloseable {
         }
         retry.onFailure(error);
         if (!error.code().mayPass() || !retry.hasTimeToRetry(clock.nanos())) {
+            FlotillaError last = Objects.requireNonNull(retry.lastError());
             retry = null;
-            throw error.exception();
+            throw last.exception();
         }
     }
 

@@ -273,6 +273,19 @@ class ProducerTest {
     }
 
     @Test
+    void timeoutOfTheLastAttemptKeepsTheCause() {
+        var timeout = new Fault.Reject(ErrorCode.REQUEST_TIMED_OUT);
+        cluster.fault(TOPIC, 0, new Fault.Reject(ErrorCode.NOT_ENOUGH_REPLICAS), timeout, new Fault.Swallow());
+        try (Producer producer = producerOnSlowClock("delivery.timeout.ms", "60000", "request.timeout.ms", "50000")) {
+            var sent = producer.send(ProducerRecord.of(TOPIC, null, "late"));
+            awaitPendingFaults(0);
+            clock.skip(60_000);
+            assertThat(failure(sent).message()).contains("NOT_ENOUGH_REPLICAS");
+            assertThat(failure(sent).outcome()).isEqualTo(Outcome.UNKNOWN);
+        }
+    }
+
+    @Test
     void recordWithoutResponseHasUnknownOutcome() {
         cluster.fault(TOPIC, 0, new Fault.Swallow());
         try (Producer producer = producerOnSlowClock("delivery.timeout.ms", "300", "request.timeout.ms", "200")) {

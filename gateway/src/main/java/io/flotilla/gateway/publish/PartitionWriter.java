@@ -11,6 +11,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.SparseSequence;
+import io.flotilla.model.retry.AttemptErrors;
 import io.flotilla.model.retry.Backoff;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -61,6 +62,7 @@ final class PartitionWriter {
     private final LongSupplier producerId;
     private final String transactionalId;
     private final Backoff backoff;
+    private final AttemptErrors errors = new AttemptErrors();
 
     /** Oldest first; their batches precede the queued ones. */
     private final Deque<Attempt> attempts = new ArrayDeque<>(1);
@@ -245,6 +247,7 @@ final class PartitionWriter {
         }
         if (backoff.failures() == 0) {
             delayReason = NO_RESPONSE;
+            errors.clear();
         }
         long previous = lastSequenceInFlight();
         Attempt attempt = new Attempt(batches, offsetDeltas, previous != SparseSequence.NONE);
@@ -348,7 +351,8 @@ final class PartitionWriter {
                 batches.forEach(batch -> batch.fail(error));
             } else if (retriable && nowNanos - retryAtNanos >= 0) {
                 retryAtNanos = nowNanos + backoff.nextNanos(error);
-                delayReason = error.code() + ": " + error.message();
+                errors.add(error);
+                delayReason = error.code() + ": " + errors.withCause(error).message();
             }
             draining = true;
             advance();

@@ -89,6 +89,20 @@ class RetrierTest {
     }
 
     @Test
+    void timeoutOfTheLastAttemptKeepsTheCause() {
+        failFirstAttempt(BUSY);
+        loop.pass(2);
+        attempts.get(1)
+                .completeExceptionally(FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "silent")
+                        .exception());
+
+        FlotillaError error = errorAtTheDeadline();
+
+        assertThat(error.message()).contains("silent").containsOnlyOnce("busy");
+        assertThat(error.outcome()).isEqualTo(Outcome.UNKNOWN);
+    }
+
+    @Test
     void timeoutDuringAnAttemptIsUnknown() {
         failFirstAttempt(BUSY);
 

@@ -201,6 +201,18 @@ class PublishApiTest {
     }
 
     @Test
+    void timeoutOfTheLastAttemptKeepsTheCause() {
+        publish(request(1, 1).setTimeoutMs(2_000));
+        sent.get(0).reject(ErrorCode.NOT_ENOUGH_REPLICAS);
+        gateway.pass(100);
+        sent.get(1).fail(FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "silent"));
+        gateway.pass(1_900);
+
+        assertFailed(0, ErrorCode.REQUEST_TIMED_OUT, Outcome.UNKNOWN);
+        assertThat(response(0).getError().getMessage()).contains("silent", "NOT_ENOUGH_REPLICAS");
+    }
+
+    @Test
     void rejectionAfterALostResponseIsUnknown() {
         publish(request(1, 1));
         sent.get(0).stream().broken(DISCONNECT);

@@ -81,7 +81,10 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
         }
 
         void reject(ErrorCode code) {
-            FlotillaError error = FlotillaError.notApplied(code, "rejected ".repeat(500));
+            fail(FlotillaError.notApplied(code, "rejected ".repeat(500)));
+        }
+
+        void fail(FlotillaError error) {
             stream.onResponse(new ProduceResult(command.correlationId(), 0, 0, 0, Durability.SYNCED, false, error));
         }
     }

@@ -17,7 +17,7 @@ public final class RetryState {
     /** Whether an attempt has ended with the outcome UNKNOWN. Never reset. */
     private boolean inDoubt;
 
-    private @Nullable FlotillaError lastError;
+    private final AttemptErrors errors = new AttemptErrors();
     private boolean backingOff;
     private long retryAtNanos;
 
@@ -39,7 +39,7 @@ public final class RetryState {
     public void onFailure(FlotillaError error) {
         inFlight = false;
         inDoubt |= error.outcome() == Outcome.UNKNOWN;
-        lastError = error;
+        errors.add(error);
         backingOff = false;
     }
 
@@ -53,6 +53,7 @@ public final class RetryState {
      * delay, counts from the first call after a failure.
      */
     public long waitNanos(long nowNanos) {
+        FlotillaError lastError = errors.last();
         if (inFlight || lastError == null) {
             return inFlight ? remainingNanos(nowNanos) : 0;
         }
@@ -76,20 +77,23 @@ public final class RetryState {
         return inFlight || inDoubt;
     }
 
+    /** A timeout also names the error for which the request was retried, as in {@link #finalError}. */
     public @Nullable FlotillaError lastError() {
-        return lastError;
+        return errors.last();
     }
 
     /** The error with which to fail the request: its outcome becomes UNKNOWN if any attempt may have been applied. */
     public FlotillaError finalError(FlotillaError error) {
-        return mayBeApplied()
-                ? new FlotillaError(
-                        error.code(), error.message(), Outcome.UNKNOWN, error.leader(), error.retryAfterMs())
-                : error;
+        return errors.withCause(
+                mayBeApplied()
+                        ? new FlotillaError(
+                                error.code(), error.message(), Outcome.UNKNOWN, error.leader(), error.retryAfterMs())
+                        : error);
     }
 
     /** The final error at the deadline. Appends the last attempt's error to the message. */
     public FlotillaError timedOut(String message) {
+        FlotillaError lastError = errors.last();
         String last = lastError == null ? "" : "; the last error was " + lastError.code() + ": " + lastError.message();
         return finalError(FlotillaError.notApplied(ErrorCode.REQUEST_TIMED_OUT, message + last));
     }

@@ -20,4 +20,19 @@ class RetryStateTest {
 
         assertThat(retry.finalError(rejection).outcome()).isEqualTo(Outcome.UNKNOWN);
     }
+
+    /** A failure to connect has the code of a timeout. */
+    @Test
+    void timeoutsKeepTheFirstOneIfThereIsNoOtherCause() {
+        var retry = new RetryState(new Backoff(Backoff.FAST), Long.MAX_VALUE);
+        var refused = FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "connection refused");
+        retry.onFailure(refused);
+        assertThat(retry.lastError()).isEqualTo(refused);
+
+        retry.onFailure(FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "silent"));
+        retry.onFailure(FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "silent"));
+
+        assertThat(retry.lastError().message())
+                .isEqualTo("silent; an earlier attempt failed with REQUEST_TIMED_OUT: connection refused");
+    }
 }

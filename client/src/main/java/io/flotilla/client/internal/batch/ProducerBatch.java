@@ -9,6 +9,7 @@ import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.model.record.payload.RecordReader;
+import io.flotilla.model.retry.AttemptErrors;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +44,7 @@ final class ProducerBatch {
     private long sentNanos;
     private boolean inFlight;
 
-    private @Nullable FlotillaError lastError;
+    private final AttemptErrors errors = new AttemptErrors();
     /** Whether an attempt under its current producer id had an unknown outcome. */
     private boolean inDoubt;
 
@@ -239,14 +240,14 @@ final class ProducerBatch {
     }
 
     void attemptFailed(FlotillaError error) {
-        lastError = error;
+        errors.add(error);
         inFlight = false;
         inDoubt |= error.outcome() == Outcome.UNKNOWN;
     }
 
     @Nullable
     FlotillaError lastError() {
-        return lastError;
+        return errors.last();
     }
 
     static int sequenceAfter(int sequence, int count) {

@@ -89,8 +89,6 @@ public final class AdminCalls {
             Function<A, Optional<FlotillaError>> errorIn) {
         long deadline = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeouts.callMs());
         var retry = new RetryState(new Backoff(timeouts.pauses(), random::nextDouble), deadline);
-        // The last attempts have little time left, so their timeouts say less than the error before them.
-        Optional<FlotillaError> cause = Optional.empty();
         while (true) {
             Endpoint broker = only.orElseGet(() -> brokers.get(0));
             long leftMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(retry.remainingNanos(clock.nanos())));
@@ -113,11 +111,8 @@ public final class AdminCalls {
             if (only.isEmpty()) {
                 putLast(broker);
             }
-            if (error.code() != ErrorCode.REQUEST_TIMED_OUT) {
-                cause = Optional.of(error);
-            }
             if (!retry.hasTimeToRetry(clock.nanos())) {
-                throw timedOut(method, retry.finalError(error), cause);
+                throw timedOut(method, retry.finalError(error));
             }
             pause(retry.waitNanos(clock.nanos()));
         }
@@ -153,15 +148,11 @@ public final class AdminCalls {
         brokers = List.copyOf(rotated);
     }
 
-    private FlotillaException timedOut(
-            MethodDescriptor<?, ?> method, FlotillaError last, Optional<FlotillaError> cause) {
-        String earlier = cause.filter(found -> found.code() != last.code())
-                .map(found -> "; an earlier attempt failed with: " + found.message())
-                .orElse("");
+    private FlotillaException timedOut(MethodDescriptor<?, ?> method, FlotillaError last) {
         return new FlotillaError(
                         last.code(),
                         method.getBareMethodName() + " did not succeed within default.api.timeout.ms "
-                                + timeouts.callMs() + "; the last attempt failed with: " + last.message() + earlier,
+                                + timeouts.callMs() + "; the last attempt failed with: " + last.message(),
                         last.outcome(),
                         last.leader(),
                         last.retryAfterMs())
