@@ -61,8 +61,8 @@ export class Connection {
   readonly schemaIds = new Map<number | string, number>();
   /** By id, the floats of each version that was looked up. */
   readonly floats = new Map<number, Floats>();
-  /** By subject, a later version with more doubles, and whether records still try it. */
-  readonly widened = new Map<string, { id: number; preferred: boolean }>();
+  /** By subject, the default version at its last look-up. */
+  readonly latestIds = new Map<string, number>();
   readonly streamPatience = new Patience();
   grantsLeases = true;
   readonly retryTimeoutMs: number;

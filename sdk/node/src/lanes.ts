@@ -9,7 +9,7 @@ import { Retry, type Connection } from "./connection.js";
 import { FlotillaError, REFUSED, fromMessage, known } from "./errors.js";
 import { hasJson } from "./records.js";
 import { Token } from "./routing.js";
-import { adopt, isMismatch, mayRound, pin, pinLatest, widen } from "./schemas.js";
+import { adopt, isMismatch, mayRound, pin, pinLatest, widen, withRemedy } from "./schemas.js";
 import { withoutOwners, type Sends } from "./sends.js";
 import { fieldsOf, method, publish, streams, type Pending, type ResponseOf } from "./wire.js";
 
@@ -276,7 +276,8 @@ class Lane {
       if (records.length === 1 && isMismatch(error) && (await topic.pinLatest(records[0]))) {
         this.#recordsMax = 1;
       } else if (error.maybeApplied || !(outdated || (oneIsInvalid && records.length > 1))) {
-        this.#finish(records, outcomes(error));
+        const alone = records.length === 1 ? [fieldsOf(records[0].record)] : [];
+        this.#finish(records, outcomes(withRemedy(topic.connection, topic.name, alone, error)));
       } else if (!outdated) {
         this.#recordsMax = records.length >> 1;
       }

@@ -1,8 +1,8 @@
 /**
  * Gives the JSON of a record its schema id, so that a retry stores the same bytes.
  *
- * A client keeps the version of TOPIC-value that it found first, until only a later one accepts a record. Once a
- * float would round a number, it prefers a later version with a double, for the records whose fields that has.
+ * A client keeps the version of TOPIC-value that it found first, until only a later one accepts a record. A record with
+ * a number that it would round goes to the latest version if that has a double instead, and fails if that refuses it.
  */
 import type { Connection, Retry } from "./connection.js";
 import { FlotillaError, known } from "./errors.js";
@@ -35,18 +35,14 @@ export function mayRound(connection: Connection, topic: string, { valueJson, sch
   return connection.floats.get(choose(connection, topic, valueJson))?.mayRound(valueJson) ?? false;
 }
 
-/** Prefers the latest version if it may have a double for a float. A float rounds, so no refusal shows that. */
+/** Looks up the latest version, which may have a double for a float. A float rounds, so no refusal shows that. */
 export async function widen(connection: Connection, topic: string, retry: Retry): Promise<void> {
   const subject = `${topic}-value`;
-  const latest = await fetchId(connection, subject, retry).catch(({ reason, message, retriable }: FlotillaError) => {
-    if (reason === "SUBJECT_NOT_FOUND") return 0;
+  await fetchId(connection, subject, retry).catch(({ reason, message, retriable }: FlotillaError) => {
+    if (reason === "SUBJECT_NOT_FOUND") return;
     const cause = `a float would round a number, and cannot look up whether subject '${subject}' now has a double`;
     throw new FlotillaError(reason, `${cause} (a schemaId skips that): ${message}`, retriable);
   });
-  const [before, after] = [connection.schemaIds.get(subject) ?? 0, latest].map((id) => connection.floats.get(id));
-  if (before && after?.mayWiden(before) && connection.widened.get(subject)?.id !== latest) {
-    connection.widened.set(subject, { id: latest, preferred: true });
-  }
 }
 
 /** Returns whether refused records have another version to try. */
@@ -58,20 +54,23 @@ export async function pinLatest(
 ): Promise<boolean> {
   const own = records.filter((record) => record.version === "client's");
   // If the look-up fails, the caller reports why the records were refused.
-  const latest = own.length > 0 && (await fetchId(connection, `${topic}-value`, retry).catch(() => 0));
-  const wider = connection.widened.get(`${topic}-value`);
-  const refusedByWider = wider?.preferred && wider.id === latest && own.some((record) => record.schemaId === latest);
-  const schemaId = refusedByWider ? connection.schemaIds.get(`${topic}-value`) : latest;
+  const schemaId = own.length > 0 && (await fetchId(connection, `${topic}-value`, retry).catch(() => 0));
   if (!schemaId || own.every((record) => record.schemaId === schemaId)) return false;
   for (const record of own) [record.schemaId, record.version] = [schemaId, "latest"];
   return true;
 }
 
 export function adopt(connection: Connection, topic: string, stored: Pinned): void {
-  if (stored.version !== "latest" || !stored.schemaId) return;
-  connection.schemaIds.set(`${topic}-value`, stored.schemaId);
-  const wider = connection.widened.get(`${topic}-value`);
-  if (wider) wider.preferred = false;
+  if (stored.version === "latest" && stored.schemaId) connection.schemaIds.set(`${topic}-value`, stored.schemaId);
+}
+
+/** Explains the refusal of records that needed the latest version's double. */
+export function withRemedy(connection: Connection, topic: string, records: Pinned[], error: FlotillaError) {
+  const own = connection.schemaIds.get(`${topic}-value`);
+  const isWide = (each: Pinned) => each.version && each.valueJson && choose(connection, topic, each.valueJson) !== own;
+  if (!isMismatch(error) || !records.some(isWide)) return error;
+  const remedy = `the earlier version would round a number, so match the latest, or pass schemaId: ${own} to allow it`;
+  return new FlotillaError(error.reason, `${error.message}; ${remedy}`);
 }
 
 export const isMismatch = (error: FlotillaError) =>
@@ -96,17 +95,19 @@ export async function commitPinned(
       // The other topics keep their versions, since the latest may lack a field that their records have.
       const refused = topics.find(({ topic }) => known(error).message.includes(`topic '${topic}',`));
       if (!refused || !isMismatch(known(error))) throw error;
-      if (!(await pinLatest(connection, refused.topic, refused.records, retry()))) throw error;
+      if (!(await pinLatest(connection, refused.topic, refused.records, retry()))) {
+        throw withRemedy(connection, refused.topic, refused.records, known(error));
+      }
     }
   }
   for (const { topic, records } of topics) records.forEach((record) => adopt(connection, topic, record));
 }
 
 /** Returns 0 before the first look-up. */
-function choose({ schemaIds, widened, floats }: Connection, topic: string, json: string): number {
-  const [own, wider] = [schemaIds.get(`${topic}-value`) ?? 0, widened.get(`${topic}-value`)];
+function choose({ schemaIds, latestIds, floats }: Connection, topic: string, json: string): number {
+  const [own = 0, latest = own] = [schemaIds.get(`${topic}-value`), latestIds.get(`${topic}-value`)];
   const before = floats.get(own);
-  return before && wider?.preferred && !floats.get(wider.id)?.lacksAField(before, json) ? wider.id : own;
+  return before && latest !== own && floats.get(latest)?.mayWiden(before, json) ? latest : own;
 }
 
 async function lookUp(connection: Connection, schema: number | string, retry: Retry): Promise<number> {
@@ -118,10 +119,11 @@ async function lookUp(connection: Connection, schema: number | string, retry: Re
 /** Also checks a given id: a broker without a registry would ignore the JSON, and store null. */
 async function fetchId(connection: Connection, schema: number | string, retry: Retry): Promise<number> {
   try {
+    if (typeof schema === "number") return (await connection.call(getSchema, { id: schema }, { retry })).id;
     // Keys take the oldest version, so that their bytes stay the same.
-    return typeof schema === "string"
-      ? await remember(connection, (await connection.call(getVersion, defaultOf(schema), { retry })).version, retry)
-      : (await connection.call(getSchema, { id: schema }, { retry })).id;
+    const { version } = await connection.call(getVersion, defaultOf(schema), { retry });
+    connection.latestIds.set(schema, await remember(connection, version, retry));
+    return version.id;
   } catch (error) {
     const { reason, message, retriable } = known(error);
     throw new FlotillaError(reason, message, retriable);

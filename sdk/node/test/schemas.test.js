@@ -343,29 +343,65 @@ test("a running publisher uses a double of a version that drops another", async 
   deepEqual((await decoded())[1].json, { ratio: 1 / 3 });
 });
 
-test("only a record with a field that the wider version lacks keeps the float", async () => {
-  await registerFields(real("ratio", "float"), NOTE);
+test("a record that the version with a double refuses is not rounded", async () => {
+  const schemaId = await registerFields(real("ratio", "float"), NOTE);
   await publish({});
   await registerFields(real("ratio", "double"));
+  const old = { ratio: 1 / 3, note: "old" };
+  const remedy = { reason: "INVALID_RECORD", message: new RegExp(`note.*round.*schemaId: ${schemaId}`) };
 
-  await Promise.all(["old", undefined, "old", undefined].map((note) => publish({ ratio: 1 / 3, note })));
+  const send = () => [rejects(publish(old), remedy), publish({ ratio: 1 / 3 }), publish({ ratio: 0.5, note: "old" })];
+  await Promise.all([...send(), ...send()]);
+  await rejects(client.transaction((transaction) => transaction.publish(name, null, { json: old })), remedy);
+  await publish(old, { schemaId });
 
-  deepEqual((await decoded()).map((record) => record.json.ratio), [0, 0.33333334, 1 / 3, 0.33333334, 1 / 3]);
+  deepEqual((await decoded()).map((record) => record.json.ratio), [0, 1 / 3, 0.5, 1 / 3, 0.5, 0.33333334]);
 });
 
-test("a running publisher returns to its float if the wider version refuses a record", async (context) => {
+test("a refusal by the version with a double does not bring the float back", async (context) => {
   const part = (...fields) => ({ name: "part", type: { type: "record", name: "Part", fields }, default: {} });
-  const value = { ratio: 1 / 3, part: { ratio: 0.5 } };
   await registerFields(real("ratio", "float"), part(real("ratio", "float")));
-  await publish(value);
+  await publish({});
   await registerFields(real("ratio", "double"), part());
-  await publish(value);
-  const { mock } = context.mock.method(Connection.prototype, "attempt");
 
-  await publish(value);
+  await rejects(publish({ ratio: 1 / 3, part: { ratio: 0.5 } }), { reason: "INVALID_RECORD", message: /schemaId: / });
+  stopRegistry(context, false);
+  await publish({ ratio: 1 / 3 });
 
-  equal(mock.callCount(), 2);
-  deepEqual((await decoded()).map((record) => record.json.part), Array(3).fill(value.part));
+  deepEqual((await decoded()).map((record) => record.json.ratio), [0, 1 / 3]);
+});
+
+test("a float that is renamed as it is widened is not rounded", async () => {
+  await registerFields(real("ratio", "float"));
+  await publish({});
+  await registerFields({ ...real("share", "double"), aliases: ["ratio"] });
+
+  await rejects(publish({ ratio: 1 / 3 }), { message: /schemaId: / });
+});
+
+test("a running publisher leaves its float for a JSON schema", async () => {
+  await registerFields(real("ratio", "float"));
+  await publish({});
+  const request = { subject: `${name}-value`, compatibility: "COMPATIBILITY_NONE" };
+  await client.call("SchemaService/ConfigureSubject", request);
+  await register("value", "{}", "JSON");
+
+  await publish({ ratio: 1 / 3 });
+
+  deepEqual((await decoded())[1].json, { ratio: 1 / 3 });
+});
+
+test("a Protobuf float is kept until its own field is a double", async () => {
+  const registerMessage = (fields) => register("value", `syntax = "proto3"; message A { ${fields} }`, "PROTOBUF");
+  await client.createQueue((name = randomUUID()), { partitions: 1 });
+  const value = { theRatio: 1 / 3, note: "old" };
+  await registerMessage("float the_ratio = 1; string note = 2;");
+  await publish(value);
+  await registerMessage('reserved "the_ratio"; double other = 3;');
+  await publish(value);
+  await registerMessage("double the_ratio = 4;");
+
+  await rejects(publish(value), { message: /note.*schemaId: / });
 });
 
 test("a transaction uses a double, unless its version lacks a field", async () => {
@@ -381,10 +417,10 @@ test("a transaction uses a double, unless its version lacks a field", async () =
   deepEqual(stored.slice(1).map((record) => record.json), Array(2).fill({ id: 2, ratio: 1 / 3, other: 0 }));
 });
 
-test("a running publisher keeps its float if the version with a double lacks a field", async () => {
-  const own = await registerFields(ID, real("ratio", "float"));
+test("a running publisher keeps its float if the latest version widens only another", async () => {
+  const own = await registerFields(ID, real("ratio", "float"), real("other", "float"));
   await publish({ id: 0 });
-  await registerFields(real("ratio", "double"));
+  await registerFields(real("ratio", "float"), real("other", "double"));
 
   const numbers = Array.from({ length: 20 }, (_, index) => index);
   await Promise.all(numbers.slice(1).map((number) => publish({ id: number, ratio: 1 / 3 })));

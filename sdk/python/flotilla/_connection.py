@@ -87,8 +87,8 @@ class Connection:
         self.schema_ids: dict[int | str, int] = {}
         # By id, the floats of each version that was looked up.
         self.floats: dict[int, Floats] = {}
-        # By subject, the id of a later version with more doubles, and whether records still try it.
-        self.widened: dict[str, tuple[int, bool]] = {}
+        # By subject, the default version at its last look-up.
+        self.latest_ids: dict[str, int] = {}
         if any(other.pid != self.pid for other in self._open.copy()):  # gRPC would hang.
             cause = "the parent process was using gRPC when it forked, as for a loop, a worker or a lock"
             advice = "end those first, drop gunicorn's --preload, or use multiprocessing's start method 'spawn'"

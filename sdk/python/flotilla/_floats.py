@@ -2,7 +2,8 @@
 
 import json
 import re
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
 from ctypes import c_float
 
 from .v1.schemas_pb2 import SCHEMA_TYPE_JSON, SCHEMA_TYPE_PROTOBUF, Schema
@@ -11,7 +12,6 @@ from .v1.schemas_pb2 import SCHEMA_TYPE_JSON, SCHEMA_TYPE_PROTOBUF, Schema
 _LONG_NUMBER = re.compile(r"[\d.]{8}|\d[eE]-")
 # Protobuf also takes a number in a string.
 _NUMBER = re.compile(r"-?\d+(\.\d+)?([eE][+-]?\d+)?")
-_NAME = re.compile(r'"(\w+)":')
 _WHOLE_VALUE = ""
 _parse = json.JSONDecoder(parse_float=str).decode
 
@@ -20,27 +20,34 @@ class Floats:
     """The floats of a schema and of those that it references."""
 
     def __init__(self, schemas: Sequence[Schema]) -> None:
-        self._fields = {_fold(name) for schema in schemas for name in _float_fields(schema)}
-        self._doubles = sum(schema.text.count("double") for schema in schemas)
-        self._words = {_fold(word) for schema in schemas for word in re.findall(r"\w+", schema.text)}
+        fields = [field for schema in schemas for field in _fields(schema)]
+        self._floats = Counter(_fold(name) for name, is_float in fields if is_float)
+        self._others = Counter(_fold(name) for name, is_float in fields if not is_float)
+        self._keeps_all = schemas[0].type == SCHEMA_TYPE_JSON
 
     def may_round(self, text: str) -> bool:
-        if not self._fields or not _LONG_NUMBER.search(text):
-            return False
-        return self._rounds(_parse(text), _WHOLE_VALUE in self._fields)
+        return _may_round(text, self._floats)
 
-    def may_widen(self, earlier: "Floats") -> bool:
-        return self._doubles > earlier._doubles or not self._fields >= earlier._fields
+    def may_widen(self, earlier: "Floats", text: str) -> bool:
+        """Whether the earlier version may round a number in a field that has another type here."""
+        widened = {
+            name
+            for name in earlier._floats.keys() & self._others.keys()
+            if self._others[name] > earlier._others[name] or self._floats[name] < earlier._floats[name]
+        }
+        return _may_round(text, earlier._floats if self._keeps_all else widened)
 
-    def lacks_a_field(self, earlier: "Floats", text: str) -> bool:
-        return any(name in earlier._words and name not in self._words for name in map(_fold, _NAME.findall(text)))
 
-    def _rounds(self, value: object, in_float: bool) -> bool:
-        if isinstance(value, dict):
-            return any(self._rounds(each, in_float or _fold(name) in self._fields) for name, each in value.items())
-        if isinstance(value, list):
-            return any(self._rounds(each, in_float) for each in value)
-        return in_float and isinstance(value, str) and bool(_NUMBER.fullmatch(value)) and not _fits(float(value))
+def _may_round(text: str, floats: Collection[str]) -> bool:
+    return bool(floats and _LONG_NUMBER.search(text)) and _rounds(_parse(text), floats, _WHOLE_VALUE in floats)
+
+
+def _rounds(value: object, floats: Collection[str], in_float: bool) -> bool:
+    if isinstance(value, dict):
+        return any(_rounds(each, floats, in_float or _fold(name) in floats) for name, each in value.items())
+    if isinstance(value, list):
+        return any(_rounds(each, floats, in_float) for each in value)
+    return in_float and isinstance(value, str) and bool(_NUMBER.fullmatch(value)) and not _fits(float(value))
 
 
 def _fits(number: float) -> bool:
@@ -57,26 +64,30 @@ def _fold(name: str) -> str:
     return name.replace("_", "").lower()
 
 
-def _float_fields(schema: Schema) -> Iterator[str]:
+def _fields(schema: Schema) -> Iterator[tuple[str, bool]]:
+    """Yields each name with whether it is a float's, and with both answers if that is unclear."""
     if schema.type == SCHEMA_TYPE_PROTOBUF:
-        for statement in schema.text.split(";"):
-            if "float" in statement.lower():
-                yield from re.findall(r'(?<=")[^"]+(?=")|\w+', statement)
-    elif schema.type != SCHEMA_TYPE_JSON and "float" in schema.text:
+        for statement in (each for each in schema.text.lower().split(";") if "=" in each):
+            for name in re.findall(r'(?<=")[^"]+(?=")|\w+', statement):
+                if "float" in statement:
+                    yield name, True
+                if "float" not in statement or "double" in statement:
+                    yield name, False
+    elif schema.type != SCHEMA_TYPE_JSON:
         try:
             yield from _avro_fields(json.loads(schema.text), _WHOLE_VALUE)
         except ValueError:  # Avro allows comments.
-            yield _WHOLE_VALUE
+            yield from ((_WHOLE_VALUE, kind == "float") for kind in re.findall("float|double", schema.text))
 
 
-def _avro_fields(kind: object, field: str) -> Iterator[str]:
-    if kind == "float":
-        yield field
+def _avro_fields(kind: object, *names: str) -> Iterator[tuple[str, bool]]:
+    if isinstance(kind, str) and kind not in ("null", "array", "map"):
+        yield from ((name, kind == "float") for name in names)
     elif isinstance(kind, list):
         for branch in kind:
-            yield from _avro_fields(branch, field)
+            yield from _avro_fields(branch, *names)
     elif isinstance(kind, dict) and kind.get("type") in ("record", "error"):
         for each in kind["fields"]:
-            yield from _avro_fields(each["type"], each["name"])
+            yield from _avro_fields(each["type"], each["name"], *each.get("aliases", ()))
     elif isinstance(kind, dict):
-        yield from _avro_fields([kind.get(key) for key in ("type", "items", "values")], field)
+        yield from _avro_fields([kind.get(key) for key in ("type", "items", "values")], *names)

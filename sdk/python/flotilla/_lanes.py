@@ -18,7 +18,7 @@ from ._connection import Connection, Retry
 from ._errors import Error
 from ._records import FieldPrefixes, Unpinned
 from ._routing import Token, parse_token
-from ._schemas import adopt, has_default_schema, is_mismatch, may_round, pin, pin_latest, widen
+from ._schemas import adopt, has_default_schema, is_mismatch, may_round, pin, pin_latest, widen, with_remedy
 from ._threads import Runner
 from .v1.error_pb2 import OUTCOME_NOT_APPLIED
 from .v1.log_pb2 import TopicRef
@@ -312,6 +312,8 @@ class Lane:
             if len(records) == 1 and is_mismatch(error) and topic.pin_latest(records[0]):
                 self._records_max = 1
             elif error.maybe_applied or not (outdated or (one_is_invalid and len(records) > 1)):
+                if len(records) == 1 and type(data := records[0]._data) in (_DefaultSchema, _LatestSchema):
+                    error = with_remedy(topic.connection, topic.name, [PublishRecord.FromString(data)], error)
                 self._finish(records, [request.outcome(index, error) for index in range(len(records))])
             elif not outdated:
                 self._records_max = len(records) // 2

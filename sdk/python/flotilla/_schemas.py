@@ -1,7 +1,7 @@
 """Gives the JSON of a record its schema id, so that a retry stores the same bytes.
 
-A client keeps the version of TOPIC-value that it found first, until only a later one accepts a record. Once a
-float would round a number, it prefers a later version with a double, for the records whose fields that has.
+A client keeps the version of TOPIC-value that it found first, until only a later one accepts a record. A record with
+a number that it would round goes to the latest version if that has a double instead, and fails if that refuses it.
 """
 
 from collections.abc import Callable
@@ -35,18 +35,15 @@ def may_round(connection: Connection, topic: str, record: PublishRecord) -> bool
 
 
 def widen(connection: Connection, topic: str, retry: Retry) -> None:
-    """Prefers the latest version if it may have a double for a float. A float rounds, so no refusal shows that."""
+    """Looks up the latest version, which may have a double for a float. A float rounds, so no refusal shows that."""
     subject = f"{topic}-value"
     try:
-        latest = _fetch(connection, subject, retry)
+        _fetch(connection, subject, retry)
     except Error as error:
         if error.reason == "SUBJECT_NOT_FOUND":
             return
         cause = f"a float would round a number, and cannot look up whether subject '{subject}' now has a double"
         raise Error(error.reason, f"{cause} (a schema_id skips that): {error.message}", error.retriable) from None
-    own = connection.floats[connection.schema_ids[subject]]
-    if connection.floats[latest].may_widen(own) and connection.widened.get(subject) != (latest, False):
-        connection.widened[subject] = latest, True
 
 
 def pin_latest(connection: Connection, topic: str, records: list[PublishRecord], retry: Retry) -> bool:
@@ -55,9 +52,6 @@ def pin_latest(connection: Connection, topic: str, records: list[PublishRecord],
         latest = _fetch(connection, f"{topic}-value", retry)
     except Error:
         return False  # The caller reports why the records were refused.
-    is_wider = connection.widened.get(f"{topic}-value") == (latest, True)
-    if is_wider and any(record.schema_id == latest for record in records):
-        latest = connection.schema_ids[f"{topic}-value"]
     changed = any(record.schema_id != latest for record in records)
     for record in records:
         record.schema_id = latest
@@ -65,10 +59,16 @@ def pin_latest(connection: Connection, topic: str, records: list[PublishRecord],
 
 
 def adopt(connection: Connection, topic: str, stored: PublishRecord) -> None:
-    subject = f"{topic}-value"
-    connection.schema_ids[subject] = stored.schema_id
-    if subject in connection.widened:
-        connection.widened[subject] = connection.widened[subject][0], False
+    connection.schema_ids[f"{topic}-value"] = stored.schema_id
+
+
+def with_remedy(connection: Connection, topic: str, records: list[PublishRecord], error: Error) -> Error:
+    """Explains the refusal of records without a schema id of their own, if they needed the latest version's double."""
+    own = connection.schema_ids[f"{topic}-value"]
+    if not is_mismatch(error) or all(_choose(connection, topic, record) == own for record in records):
+        return error
+    remedy = f"the earlier version would round a number, so match the latest, or pass schema_id={own} to allow it"
+    return Error(error.reason, f"{error.message}; {remedy}")
 
 
 def is_mismatch(error: Error) -> bool:
@@ -94,10 +94,10 @@ def commit_pinned(
         except Error as error:
             # The other topics keep their versions, since the latest may lack a field that their records have.
             topic = next((name for name in defaults if f"topic '{name}'," in error.message), None)
-            if not topic or topic in moved or not is_mismatch(error):
+            if not topic or not is_mismatch(error):
                 raise
-            if not pin_latest(connection, topic, defaults[topic], retry()):
-                raise
+            if topic in moved or not pin_latest(connection, topic, defaults[topic], retry()):
+                raise with_remedy(connection, topic, defaults[topic], error) from None
             moved.append(topic)
     for name in moved:
         adopt(connection, name, defaults[name][0])
@@ -106,8 +106,8 @@ def commit_pinned(
 def _choose(connection: Connection, topic: str, record: PublishRecord) -> int:
     """Returns 0 before the first look-up."""
     own, floats = connection.schema_ids.get(f"{topic}-value", 0), connection.floats
-    wider, preferred = connection.widened.get(f"{topic}-value", (0, False))
-    return wider if preferred and not floats[wider].lacks_a_field(floats[own], record.value_json) else own
+    latest = connection.latest_ids.get(f"{topic}-value", own)
+    return latest if own and latest != own and floats[latest].may_widen(floats[own], record.value_json) else own
 
 
 def _look_up(connection: Connection, schema: int | str, retry: Retry) -> int:
@@ -122,7 +122,9 @@ def _fetch(connection: Connection, schema: int | str, retry: Retry) -> int:
         if isinstance(schema, str):
             # Keys take the oldest version, so that their bytes stay the same.
             request = GetSchemaVersionRequest(subject=schema, version=_OLDEST if schema.endswith("-key") else 0)
-            return _remember(connection, connection.call("GetSchemaVersion", request, retry).version, retry)
+            found = _remember(connection, connection.call("GetSchemaVersion", request, retry).version, retry)
+            connection.latest_ids[schema] = found
+            return found
         return int(connection.call("GetSchema", GetSchemaRequest(id=schema), retry).id)
     except Error as error:
         raise Error(error.reason, error.message, error.retriable) from None

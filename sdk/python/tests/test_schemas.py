@@ -389,32 +389,69 @@ class SchemasTest(unittest.TestCase):
 
         self.assertEqual(self.decoded()[1].json, {"ratio": 1 / 3})
 
-    def test_only_a_record_with_a_field_that_the_wider_version_lacks_keeps_the_float(self) -> None:
-        self.register_fields(RATIO, NOTE)
+    def test_record_that_the_version_with_a_double_refuses_is_not_rounded(self) -> None:
+        own = self.register_fields(RATIO, NOTE)
         self.client.publish(self.name, json={})
         self.register_fields(RATIO | {"type": "double"})
+        old, remedy = {"ratio": 1 / 3, "note": "old"}, f"INVALID_RECORD.*note.*round.*schema_id={own}"
 
-        for other in ({"note": "old"}, {}) * 2:
-            self.client.send(self.name, json={"ratio": 1 / 3, **other})
-        self.client.flush()
+        values = [old, {"ratio": 1 / 3}, {"ratio": 0.5, "note": "old"}] * 2
+        sent = [self.client.send(self.name, json=value) for value in values]
+        for each in sent[::3]:
+            self.assertRaisesRegex(flotilla.Error, remedy, each.result)
+        with self.assertRaisesRegex(flotilla.Error, remedy), self.client.transaction() as transaction:
+            transaction.publish(self.name, json=old)
+        self.client.publish(self.name, json=old, schema_id=own)
 
-        self.assertEqual([record.json["ratio"] for record in self.decoded()[1:]], [0.33333334, 1 / 3] * 2)
+        self.assertEqual([record.json["ratio"] for record in self.decoded()[1:]], [1 / 3, 0.5] * 2 + [0.33333334])
 
-    def test_running_publisher_returns_to_its_float_if_the_wider_version_refuses_a_record(self) -> None:
+    def test_refusal_by_the_version_with_a_double_does_not_bring_the_float_back(self) -> None:
         def part(*fields: object) -> object:
             return {"name": "part", "type": {"type": "record", "name": "Part", "fields": fields}, "default": {}}
 
         self.register_fields(RATIO, part(RATIO))
-        value = {"ratio": 1 / 3, "part": {"ratio": 0.5}}
-        self.client.publish(self.name, json=value)
+        self.client.publish(self.name, json={})
         self.register_fields(RATIO | {"type": "double"}, part())
+
+        with self.assertRaisesRegex(flotilla.Error, "INVALID_RECORD.*schema_id="):
+            self.client.publish(self.name, json={"ratio": 1 / 3, "part": {"ratio": 0.5}})
+        with self.registry_down(retriable=False):
+            self.client.publish(self.name, json={"ratio": 1 / 3})
+
+        self.assertEqual([record.json["ratio"] for record in self.decoded()], [0, 1 / 3])
+
+    def test_float_that_is_renamed_as_it_is_widened_is_not_rounded(self) -> None:
+        self.register_fields(RATIO)
+        self.client.publish(self.name, json={})
+        self.register_fields(RATIO | {"name": "share", "aliases": ["ratio"], "type": "double"})
+
+        self.assertRaisesRegex(flotilla.Error, "schema_id=", self.client.publish, self.name, json={"ratio": 1 / 3})
+
+    def test_running_publisher_leaves_its_float_for_a_json_schema(self) -> None:
+        self.register_fields(RATIO)
+        self.client.publish(self.name, json={})
+        request = schemas_pb2.ConfigureSubjectRequest(subject=f"{self.name}-value", compatibility="COMPATIBILITY_NONE")
+        self.client.stub(SchemaServiceStub).ConfigureSubject(request)
+        self.register("value", "{}", "JSON")
+
+        self.client.publish(self.name, json={"ratio": 1 / 3})
+
+        self.assertEqual(self.decoded()[1].json, {"ratio": 1 / 3})
+
+    def test_protobuf_float_is_kept_until_its_own_field_is_a_double(self) -> None:
+        def register(fields: str) -> None:
+            self.register("value", f'syntax = "proto3"; message A {{ {fields} }}', "PROTOBUF")
+
+        self.name = uuid.uuid4().hex
+        self.client.create_queue(self.name, partitions=1)
+        value = {"theRatio": 1 / 3, "note": "old"}
+        register("float the_ratio = 1; string note = 2;")
         self.client.publish(self.name, json=value)
+        register('reserved "the_ratio"; double other = 3;')
+        self.client.publish(self.name, json=value)
+        register("double the_ratio = 4;")
 
-        with mock.patch.object(self.client._connection, "attempt", wraps=self.client._connection.attempt) as attempt:
-            self.client.publish(self.name, json=value)
-
-        self.assertEqual([call.args[0] for call in attempt.call_args_list], ["GetSchemaVersion", "Publish"])
-        self.assertEqual([record.json["part"] for record in self.decoded()], [value["part"]] * 3)
+        self.assertRaisesRegex(flotilla.Error, "note.*schema_id=", self.client.publish, self.name, json=value)
 
     def test_transaction_uses_a_double_unless_its_version_lacks_a_field(self) -> None:
         ratio, other = ({"name": name, "type": "float", "default": 0} for name in ("ratio", "other"))
@@ -429,11 +466,10 @@ class SchemasTest(unittest.TestCase):
         stored = itertools.islice(self.client.read(self.name, follow=True, decode=True), 1, 3)
         self.assertEqual([record.json for record in stored], [{"id": 2, "ratio": 1 / 3, "other": 0}] * 2)
 
-    def test_running_publisher_keeps_its_float_if_the_version_with_a_double_lacks_a_field(self) -> None:
-        ratio = {"name": "ratio", "type": "float", "default": 0}
-        own = self.register_fields(ID, ratio)
+    def test_running_publisher_keeps_its_float_if_the_latest_version_widens_only_another(self) -> None:
+        own = self.register_fields(ID, RATIO, RATIO | {"name": "other"})
         self.client.publish(self.name, json={"id": 0})
-        self.register_fields(ratio | {"type": "double"})
+        self.register_fields(RATIO, RATIO | {"name": "other", "type": "double"})
 
         for each in [self.client.send(self.name, json={"id": n, "ratio": 1 / 3}) for n in range(1, 20)]:
             each.result()

@@ -118,8 +118,13 @@ final class EncodeOptions implements AutoCloseable {
             value = own.encode(json, valueMessage, rounded::incrementAndGet);
         } catch (SchemaException mismatch) {
             Registered found = latest(subject, own, lines, ErrorMessages.escape(mismatch.getMessage()));
-            valueSchema = narrower != null && found.id() == own.id() ? narrower : found;
-            return valueSchema.encode(json, valueMessage, () -> {});
+            if (narrower != null && found.id() == own.id()) {
+                valueSchema = narrower;
+                narrower = null;
+                return encodeValue(json, valueSchema, subject, lines);
+            }
+            valueSchema = found;
+            return found.encode(json, valueMessage, () -> {});
         }
         Registered found = rounded.get() == 0 ? own : latest(subject, own, lines, "a float would round a number");
         if (found.id() != own.id()) {
@@ -130,8 +135,13 @@ final class EncodeOptions implements AutoCloseable {
                     valueSchema = found;
                     return wider;
                 }
-            } catch (SchemaException _) {
-                // The latest version lacks a field of the line.
+            } catch (SchemaException mismatch) {
+                // The encoder stops at a mismatch, so any of the doubles may be the one for the rounded number.
+                if (doubles(found.schema()) > 0) {
+                    throw new CommandFailure(mismatch(lines, "value", mismatch).getMessage()
+                            + "; the earlier version would round a number, so match the latest, or pass --schema-id "
+                            + own.id() + " to allow it");
+                }
             }
         }
         return value;

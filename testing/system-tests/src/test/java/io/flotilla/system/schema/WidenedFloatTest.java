@@ -106,19 +106,32 @@ class WidenedFloatTest {
         assertThat(stored()).containsExactly(json(value.formatted("0.33333334")), third);
     }
 
-    @Test
-    void onlyALineWithAFieldThatTheWiderVersionLacksKeepsTheFloat() {
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3})
+    void aLineThatTheWiderVersionRefusesIsNotRounded(int exactLines) {
         register("float", ",{'name':'old','type':'double','default':0}");
-        String old = json("{'v':0.3333333333333333,'old':1}");
+        List<String> exact = List.of(THIRD, json("{'v':0.5,'old':1.0}"), THIRD).subList(0, exactLines);
 
         Command run = produce(List.of(() -> {
             register("double", "");
-            return String.join("\n", old, THIRD, old, THIRD);
+            return (String.join("\n", exact) + json("\n{'v':0.3333333333333333,'old':1}")).strip();
         }));
 
-        assertThat(run.code()).as(run.output()).isZero();
-        String rounded = json("{'v':0.33333334,'old':1.0}");
-        assertThat(stored()).containsExactly(rounded, THIRD, rounded, THIRD);
+        assertThat(stored()).isEqualTo(exact);
+        assertThat(run.code()).isEqualTo(1);
+        assertThat(run.output()).contains("line " + (exact.size() + 1), "old", "would round", "--schema-id");
+    }
+
+    @Test
+    void aLineKeepsItsFloatIfTheLatestVersionHasNoDouble() {
+        register("float", ",{'name':'old','type':'int','default':0}");
+
+        produce(List.of(() -> {
+            register("float", "");
+            return json("{'v':0.3333333333333333,'old':1}");
+        }));
+
+        assertThat(stored()).containsExactly(json("{'v':0.33333334,'old':1}"));
     }
 
     @Test
