@@ -200,6 +200,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: a group's coordinator stores which broker serves a stream's member, or holds its lock. */
     public static final int STREAM_BROKERS = 18;
 
+    /** From this level on: a group's coordinator stores the partition counts of the topics that it consumes. */
+    public static final int PARTITION_COUNTS = 18;
+
     /** From this level on: schema validation can use the subjects of record names, and mirrors copy that choice. */
     public static final int RECORD_NAME_STRATEGIES = 18;
 

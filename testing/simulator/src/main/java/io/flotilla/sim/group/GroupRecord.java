@@ -89,8 +89,16 @@ public sealed interface GroupRecord {
                         value.getOffset().getOffset(),
                         author(value.getOffset().getMetadata()),
                         value.getOffset().getMetadata().endsWith(LATE)));
-            case TARGET, CLASSIC, PENDING, SHARE_GROUP, SHARE_HEAD, SHARE_PAGE, SHARE_EPOCH, OWNER, KIND_NOT_SET ->
-                Optional.empty();
+            case TARGET,
+                    CLASSIC,
+                    PENDING,
+                    SHARE_GROUP,
+                    SHARE_HEAD,
+                    SHARE_PAGE,
+                    SHARE_EPOCH,
+                    OWNER,
+                    PARTITION_COUNTS,
+                    KIND_NOT_SET -> Optional.empty();
         };
     }
 

@@ -83,6 +83,7 @@ public final class NoEarlyFormat implements Predicate {
                     "ShareProgress.skipped",
                     "ShareProgress.inherited_end" -> 17;
             case "GroupMemberValue.lease",
+                    "GroupRecordKey.partition_counts",
                     "KvChange.grants",
                     "KvSnapshotChunk.grants",
                     "StoredLease.host",

@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the classic groups of one offsets partition: their records, timers and share of the quota. One thread. */
@@ -29,8 +30,8 @@ final class ClassicGroups {
     /** Limited here because even an empty group stores its protocol type, and the quota does not count it. */
     private static final int PROTOCOL_TYPE_BYTES_MAX = 1_024;
 
+    private final Supplier<GroupContext> context;
     private final Groups groups;
-    private GroupSettings settings;
 
     /** At most one timer per group. It may fire before the group's next deadline, but never after it. */
     private final NavigableSet<Timer> timers =
@@ -40,13 +41,14 @@ final class ClassicGroups {
 
     private record Timer(long nanos, String group) {}
 
-    ClassicGroups(Groups groups, GroupSettings settings) {
-        this.groups = groups;
-        this.settings = settings;
+    /** @param context supplies the current settings and topics */
+    ClassicGroups(Supplier<GroupContext> context) {
+        this.context = context;
+        this.groups = context.get().groups();
     }
 
-    void configure(GroupSettings updated) {
-        settings = updated;
+    private GroupSettings settings() {
+        return context.get().settings();
     }
 
     /** Resumes the stored generation of a loaded group, if it has one. */
@@ -59,7 +61,7 @@ final class ClassicGroups {
     }
 
     private ClassicGroup newGroup(Generation stored, EventTime now) {
-        return new ClassicGroup(stored, settings.classic(), settings.initialRebalanceDelayMs(), now.nanos());
+        return new ClassicGroup(stored, settings().classic(), settings().initialRebalanceDelayMs(), now.nanos());
     }
 
     Decision<Optional<ClassicResponse>> join(String name, ClassicJoin join, long requestId, EventTime now) {
@@ -68,10 +70,10 @@ final class ClassicGroups {
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }
-        var effects = new Effects(name, requestId, new DecisionBuilder(groups), now);
+        var effects = new Effects(name, requestId, new DecisionBuilder(context.get()), now);
         ClassicGroup classic = find(name);
         if (classic != null) {
-            classic.configure(settings.classic(), settings.initialRebalanceDelayMs());
+            classic.configure(settings().classic(), settings().initialRebalanceDelayMs());
             classic.join(join, requestId, effects);
         } else {
             var first = new Generation(join.protocolType(), 0, "", "", List.of(), now.wallMs());
@@ -89,7 +91,7 @@ final class ClassicGroups {
     /** The checks that do not depend on the group. */
     Optional<FlotillaError> validate(ClassicJoin join) {
         ClassicMember member = join.member();
-        ClassicSettings limits = settings.classic();
+        ClassicSettings limits = settings().classic();
         int timeoutMs = member.sessionTimeoutMs();
         if (timeoutMs < limits.sessionTimeoutMsMin() || timeoutMs > limits.sessionTimeoutMsMax()) {
             return Optional.of(FlotillaError.notApplied(
@@ -115,7 +117,7 @@ final class ClassicGroups {
         if (classic == null) {
             return notFound(name);
         }
-        var effects = new Effects(name, requestId, new DecisionBuilder(groups), now);
+        var effects = new Effects(name, requestId, new DecisionBuilder(context.get()), now);
         classic.sync(sync, requestId, effects);
         afterInput(name);
         return effects.builder.build(effects.response);
@@ -139,7 +141,7 @@ final class ClassicGroups {
                     : DecisionBuilder.readOnly(
                             Collections.nCopies(members.size(), Optional.of(ClassicGroup.unknownMember())));
         }
-        var effects = new Effects(name, Effects.NO_REQUEST, new DecisionBuilder(groups), now);
+        var effects = new Effects(name, Effects.NO_REQUEST, new DecisionBuilder(context.get()), now);
         List<Optional<FlotillaError>> errors = classic.leave(members, effects);
         afterInput(name);
         return effects.builder.build(errors);

@@ -220,9 +220,7 @@ final class CommittedOffsets {
     /** Deletes the group's offsets for a deleted topic. */
     static void deleteTopicOffsets(Group group, TopicId topic, DecisionBuilder builder) {
         group.pending().discardIf(partition -> partition.topic().equals(topic), builder);
-        List<PartitionId> partitions = List.copyOf(group.offsets()
-                .subMap(new PartitionId(topic, 0), true, new PartitionId(topic, Integer.MAX_VALUE), true)
-                .keySet());
+        List<PartitionId> partitions = List.copyOf(group.offsetsOf(topic).keySet());
         partitions.forEach(partition -> builder.add(new StateChange.Offset(group.name(), partition, null)));
     }
 

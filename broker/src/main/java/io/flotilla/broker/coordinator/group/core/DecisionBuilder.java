@@ -7,21 +7,31 @@ import io.flotilla.model.error.FlotillaError;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** Builds a {@link Decision}. Each added change is applied to the state immediately and becomes one of its records. */
 final class DecisionBuilder {
+    private final GroupContext context;
     private final Groups groups;
     private final List<CoordinatorRecord> records = new ArrayList<>();
     private final List<MemberNotification> notifications = new ArrayList<>();
     /** The groups that lost offsets or all their state, with the number of offsets. */
     private final Map<String, Integer> deletedOffsets = new TreeMap<>();
 
-    DecisionBuilder(Groups groups) {
-        this.groups = groups;
+    /** The groups that may consume other topics than before this decision. */
+    private final Set<String> withChangedTopics = new TreeSet<>();
+
+    DecisionBuilder(GroupContext context) {
+        this.context = context;
+        this.groups = context.groups();
     }
 
     void add(StateChange change) {
+        if (NewPartitionOffsets.mayChangeTopics(change, groups.named(change.group()))) {
+            withChangedTopics.add(change.group());
+        }
         groups.apply(change);
         records.add(GroupRecordSerde.encode(change));
         if (change instanceof StateChange.Offset offset && offset.value() == null) {
@@ -29,6 +39,12 @@ final class DecisionBuilder {
         } else if (groups.named(change.group()) == null && !(change instanceof StateChange.Pending)) {
             deletedOffsets.putIfAbsent(change.group(), 0);
         }
+    }
+
+    /** Puts the record before all others of the decision, none of which may have the same key. */
+    void addFirst(StateChange change) {
+        groups.apply(change);
+        records.addFirst(GroupRecordSerde.encode(change));
     }
 
     void addNotification(MemberNotification notification) {
@@ -41,6 +57,12 @@ final class DecisionBuilder {
     }
 
     <R> Decision<R> build(R value) {
+        for (String name : withChangedTopics) {
+            Group group = groups.named(name);
+            if (group != null) {
+                NewPartitionOffsets.onConsumedTopicsChanged(group, context, this);
+            }
+        }
         List<Decision.Deletion> deletions = new ArrayList<>();
         deletedOffsets.forEach(
                 (group, count) -> deletions.add(new Decision.Deletion(group, count, groups.named(group) == null)));

@@ -85,7 +85,7 @@ final class Descriptions {
     }
 
     /** Reads only the first protocol, because a consumer subscribes to the same topics in all of them. */
-    private static Optional<SortedSet<String>> subscription(ClassicMember member) {
+    static Optional<SortedSet<String>> subscription(ClassicMember member) {
         return ConsumerProtocol.topics(member.protocols().get(0).metadata());
     }
 

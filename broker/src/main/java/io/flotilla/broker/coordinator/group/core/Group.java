@@ -1,14 +1,17 @@
 package io.flotilla.broker.coordinator.group.core;
 
 import io.flotilla.broker.coordinator.group.core.classic.ClassicGroup;
+import io.flotilla.broker.coordinator.group.core.classic.ConsumerProtocol;
 import io.flotilla.broker.coordinator.group.core.classic.Generation;
 import io.flotilla.broker.coordinator.group.core.request.GroupState;
 import io.flotilla.broker.coordinator.group.core.request.Subscription;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -33,6 +36,9 @@ final class Group {
     private final SortedMap<PartitionId, SortedSet<String>> owners = new TreeMap<>();
 
     private final PendingOffsets pending;
+
+    /** By consumed topic, the partitions that are not new; see {@link NewPartitionOffsets}. Replaced, never changed. */
+    private @Nullable SortedMap<TopicId, Integer> partitionCounts;
 
     Group(String name) {
         this.name = name;
@@ -67,6 +73,22 @@ final class Group {
                 .map(member -> member.config().subscription())
                 .distinct()
                 .toList();
+    }
+
+    /** The topics that the consumers of the stored classic generation subscribe to. */
+    Subscription classicSubscription() {
+        SortedSet<String> topics = new TreeSet<>();
+        if (storedGeneration != null && storedGeneration.protocolType().equals(ConsumerProtocol.TYPE)) {
+            storedGeneration
+                    .members()
+                    .forEach(member -> Descriptions.subscription(member).ifPresent(topics::addAll));
+        }
+        return new Subscription(topics, Optional.empty());
+    }
+
+    @Nullable
+    SortedMap<TopicId, Integer> partitionCounts() {
+        return partitionCounts;
     }
 
     @Nullable
@@ -164,6 +186,21 @@ final class Group {
         return Collections.unmodifiableNavigableMap(offsets);
     }
 
+    SortedMap<PartitionId, StoredOffset> offsetsOf(TopicId topic) {
+        return offsets().subMap(new PartitionId(topic, 0), new PartitionId(topic, Integer.MAX_VALUE));
+    }
+
+    /** Visits one offset per topic. */
+    SortedSet<TopicId> topicsWithOffsets() {
+        SortedSet<TopicId> topics = new TreeSet<>();
+        PartitionId next = offsets.isEmpty() ? null : offsets.firstKey();
+        while (next != null) {
+            topics.add(next.topic());
+            next = offsets.higherKey(new PartitionId(next.topic(), Integer.MAX_VALUE));
+        }
+        return topics;
+    }
+
     PendingOffsets pending() {
         return pending;
     }
@@ -207,6 +244,7 @@ final class Group {
     boolean hasNoState() {
         return header == null
                 && storedGeneration == null
+                && partitionCounts == null
                 && members.isEmpty()
                 && targets.isEmpty()
                 && offsets.isEmpty()
@@ -224,6 +262,8 @@ final class Group {
             put(offsets, update.partition(), update.value());
         } else if (change instanceof StateChange.Pending update) {
             pending.apply(update);
+        } else if (change instanceof StateChange.PartitionCounts update) {
+            partitionCounts = update.value();
         } else if (change instanceof StateChange.Classic update) {
             storedGeneration = update.value();
             classic = storedGeneration == null ? null : classic;

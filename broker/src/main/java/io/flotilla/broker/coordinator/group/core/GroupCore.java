@@ -94,14 +94,13 @@ public final class GroupCore {
                 GroupTopics.NONE,
                 new TopicPatterns(GroupTopics.NONE),
                 List.copyOf(assignors));
-        this.classic = new ClassicGroups(context.groups(), settings);
+        this.classic = new ClassicGroups(() -> context);
     }
 
     /** Applies to the decisions from now on. A member keeps the session timeout with which it joined. */
     public void configure(GroupSettings settings) {
         if (!settings.equals(context.settings())) {
             context = context.with(settings);
-            classic.configure(settings);
         }
     }
 
@@ -127,7 +126,7 @@ public final class GroupCore {
         Invariant.check(!loaded, "the log is loaded twice");
         loaded = true;
         context = context.with(topics);
-        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        DecisionBuilder builder = new DecisionBuilder(context);
         for (Group group : List.copyOf(context.groups().all())) {
             new ClassicUpgrade(group, context).rollBackIfIncomplete(builder);
             classic.restore(group, now);
@@ -141,7 +140,7 @@ public final class GroupCore {
     public Decision<Nothing> topicsChanged(GroupTopics topics, EventTime now) {
         GroupTopics before = context.topics();
         context = context.with(topics);
-        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        DecisionBuilder builder = new DecisionBuilder(context);
         if (!topics.brokers().equals(before.brokers())) {
             var membership = new Membership(context, builder, now);
             context.groups().all().forEach(group -> membership.brokersChanged(group, before.brokers()));
@@ -153,6 +152,9 @@ public final class GroupCore {
                 NewPartitionOffsets.onTopicsChanged(group, before, context, builder, now);
                 GroupRefresh.maybeScheduleAssignment(group, context, builder, now);
             }
+        } else if (topics.featureLevel() != before.featureLevel()) {
+            List.copyOf(context.groups().all())
+                    .forEach(group -> NewPartitionOffsets.storeCounts(group, context, builder));
         }
         return builder.done();
     }
@@ -173,7 +175,7 @@ public final class GroupCore {
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }
-        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        DecisionBuilder builder = new DecisionBuilder(context);
         return builder.build(new Membership(context, builder, now).handleJoin(join));
     }
 
@@ -195,7 +197,7 @@ public final class GroupCore {
             return DecisionBuilder.reject(error.get());
         }
         int sentEpoch = session.sentEpoch();
-        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        DecisionBuilder builder = new DecisionBuilder(context);
         new Membership(context, builder, now).heartbeat(heartbeat, session);
         return builder.build(sentEpoch);
     }
@@ -209,7 +211,7 @@ public final class GroupCore {
         if (session == null) {
             return rejectUnknownMember(stream);
         }
-        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        DecisionBuilder builder = new DecisionBuilder(context);
         new Membership(context, builder, now).leave(session, releaseInstanceId);
         return builder.done();
     }
@@ -222,7 +224,7 @@ public final class GroupCore {
     public void disconnected(MemberStreamId stream, EventTime now) {
         Session session = context.sessions().on(stream);
         if (session != null) {
-            new Membership(context, new DecisionBuilder(context.groups()), now).disconnect(session);
+            new Membership(context, new DecisionBuilder(context), now).disconnect(session);
         }
     }
 
@@ -286,7 +288,7 @@ public final class GroupCore {
      * more remains, {@link #nextDeadlineNanos} is in the past.
      */
     public Decision<Nothing> tick(EventTime now) {
-        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        DecisionBuilder builder = new DecisionBuilder(context);
         Membership membership = new Membership(context, builder, now);
         while (builder.size() < GroupSettings.RECORDS_PER_TICK_MAX) {
             Sessions.Timer timer = context.sessions().takeTimer(now.nanos());
@@ -344,7 +346,7 @@ public final class GroupCore {
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }
-        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        DecisionBuilder builder = new DecisionBuilder(context);
         return builder.build(CommittedOffsets.commit(commit, transaction, context, builder, now.wallMs()));
     }
 
@@ -353,7 +355,7 @@ public final class GroupCore {
         if (ended.add(transaction) && ended.size() > ENDED_TRANSACTIONS_MAX) {
             ended.remove(ended.iterator().next());
         }
-        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        DecisionBuilder builder = new DecisionBuilder(context);
         Group known = context.groups().named(group);
         if (known != null) {
             known.pending().end(transaction, commit, builder);
@@ -439,7 +441,7 @@ public final class GroupCore {
                         .isEmpty()) {
             return fetchOffsets(group, wanted);
         }
-        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        DecisionBuilder builder = new DecisionBuilder(context);
         OffsetExpiry.renew(known, context.topics().existing(wanted), context.settings(), builder, now);
         return builder.build(CommittedOffsets.of(known, wanted, context));
     }
@@ -478,7 +480,7 @@ public final class GroupCore {
         if (known.memberCount() > 0) {
             return DecisionBuilder.reject(nonEmpty(known));
         }
-        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        DecisionBuilder builder = new DecisionBuilder(context);
         List.copyOf(known.offsets().keySet())
                 .forEach(partition -> builder.add(new StateChange.Offset(group, partition, null)));
         known.pending().discardIf(partition -> true, builder);
@@ -503,7 +505,7 @@ public final class GroupCore {
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }
-        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        DecisionBuilder builder = new DecisionBuilder(context);
         return builder.build(CommittedOffsets.reset(group, offsets, context, builder, now.wallMs()));
     }
 
@@ -512,7 +514,7 @@ public final class GroupCore {
      */
     public Decision<Nothing> copy(String group, List<CopiedOffset> offsets, EventTime now) {
         Group known = context.groups().named(group);
-        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        DecisionBuilder builder = new DecisionBuilder(context);
         Optional<FlotillaError> error = GroupRequestValidation.group(group, true)
                 .or(() -> GroupRequestValidation.offsetCount(offsets.size()))
                 .or(() -> known != null && known.memberCount() > 0 ? Optional.of(nonEmpty(known)) : Optional.empty())
@@ -546,7 +548,7 @@ public final class GroupCore {
         if (subscribed.isEmpty()) {
             return DecisionBuilder.reject(nonEmpty(known));
         }
-        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        DecisionBuilder builder = new DecisionBuilder(context);
         return builder.build(CommittedOffsets.delete(known, partitions, subscribed.get(), context, builder));
     }
 

@@ -18,6 +18,7 @@ import io.flotilla.proto.internal.v1.GroupRecordValue;
 import io.flotilla.proto.internal.v1.GroupTargetKey;
 import io.flotilla.proto.internal.v1.GroupTargetValue;
 import io.flotilla.proto.internal.v1.GroupValue;
+import io.flotilla.proto.internal.v1.PartitionCountsValue;
 import io.flotilla.proto.internal.v1.PendingOffsetKey;
 import io.flotilla.proto.internal.v1.PendingOffsetValue;
 import io.flotilla.proto.internal.v1.StoredMemberLease;
@@ -26,6 +27,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -75,6 +78,10 @@ final class GroupRecordSerde {
                 Optional.of(new StateChange.Classic(
                         key.getClassic().getGroup(),
                         value == null ? null : GenerationSerde.decode(value.getClassic())));
+            case PARTITION_COUNTS ->
+                Optional.of(new StateChange.PartitionCounts(
+                        key.getPartitionCounts().getGroup(),
+                        value == null ? null : counts(value.getPartitionCounts())));
             case PENDING -> Optional.of(pending(key.getPending(), value));
             case SHARE_GROUP, SHARE_HEAD, SHARE_PAGE, SHARE_EPOCH, OWNER, KIND_NOT_SET -> Optional.empty();
         };
@@ -107,6 +114,8 @@ final class GroupRecordSerde {
             key.setGroup(GroupKey.newBuilder().setGroup(change.group()));
         } else if (change instanceof StateChange.Classic) {
             key.setClassic(GroupKey.newBuilder().setGroup(change.group()));
+        } else if (change instanceof StateChange.PartitionCounts) {
+            key.setPartitionCounts(GroupKey.newBuilder().setGroup(change.group()));
         } else if (change instanceof StateChange.Member member) {
             key.setMember(GroupMemberKey.newBuilder().setGroup(change.group()).setMemberId(member.memberId()));
         } else if (change instanceof StateChange.Target target) {
@@ -130,6 +139,9 @@ final class GroupRecordSerde {
         }
         if (change instanceof StateChange.Classic classic && classic.value() != null) {
             return value.setClassic(GenerationSerde.encode(classic.value())).build();
+        }
+        if (change instanceof StateChange.PartitionCounts counts && counts.value() != null) {
+            return value.setPartitionCounts(message(counts.value())).build();
         }
         if (change instanceof StateChange.Member member && member.value() != null) {
             return value.setMember(message(member.value())).build();
@@ -232,6 +244,19 @@ final class GroupRecordSerde {
                 message.getCommitTimeMs(),
                 message.getRetentionMs(),
                 message.getCopied());
+    }
+
+    private static PartitionCountsValue message(SortedMap<TopicId, Integer> counts) {
+        PartitionCountsValue.Builder message = PartitionCountsValue.newBuilder();
+        counts.forEach((topic, count) ->
+                message.addTopicsBuilder().setTopicId(bytes(topic)).setPartitions(count));
+        return message.build();
+    }
+
+    private static SortedMap<TopicId, Integer> counts(PartitionCountsValue message) {
+        SortedMap<TopicId, Integer> counts = new TreeMap<>();
+        message.getTopicsList().forEach(count -> counts.put(topic(count.getTopicId()), count.getPartitions()));
+        return counts;
     }
 
     private static List<StoredPartitions> messages(PartitionSet partitions) {

@@ -4,7 +4,6 @@ import io.flotilla.model.id.TopicId;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedSet;
-import java.util.TreeSet;
 
 /** Brings a group up to date after it is loaded from the log or after topic metadata changes. Stateless. */
 final class GroupRefresh {
@@ -20,8 +19,7 @@ final class GroupRefresh {
             }
         }
         context.groups().usage().onLoad(group, partitionsInUse(group, context));
-        SortedSet<TopicId> committed = new TreeSet<>();
-        group.offsets().keySet().forEach(partition -> committed.add(partition.topic()));
+        SortedSet<TopicId> committed = group.topicsWithOffsets();
         group.pending().partitions().forEach(partition -> committed.add(partition.topic()));
         committed.stream()
                 .filter(topic -> !context.topics().has(topic))

@@ -81,6 +81,11 @@ public final class GroupTopics {
         return image.topics().withId(id);
     }
 
+    /** 0 if there is no such topic. */
+    int partitionCount(TopicId id) {
+        return withId(id).map(topic -> topic.partitions().size()).orElse(0);
+    }
+
     /** Resolves a topic by name, id or both; null if there is no such topic. */
     @Nullable
     TopicImage find(NamedTopic wanted) {

@@ -4,6 +4,7 @@ import io.flotilla.broker.coordinator.group.core.classic.ClassicGroup;
 import io.flotilla.broker.coordinator.group.core.request.Subscription;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -33,6 +34,9 @@ final class GroupUsage {
     private static final int FREE_METADATA_CHARS = 32;
 
     private static final int TOPIC_NAME_OVERHEAD_BYTES = 88;
+
+    /** A classic group's entry in {@link Group#partitionCounts}. For others, a partition or an offset covers it. */
+    private static final int PARTITION_COUNT_BYTES = 96;
 
     private final GroupAccounts accounts;
     private final GroupQuota quota;
@@ -119,7 +123,9 @@ final class GroupUsage {
     /** Accounts for the size of a classic group after an input. */
     void chargeClassic(Group group, ClassicGroup now) {
         allowances.computeIfAbsent(group.name(), name -> new Allowance(group)).update();
-        long bytes = ClassicUse.COPIES * now.sizeBytes();
+        Map<TopicId, Integer> counts = group.partitionCounts();
+        long bytes = ClassicUse.COPIES * now.sizeBytes()
+                + (counts == null || now.memberCount() == 0 ? 0 : (long) PARTITION_COUNT_BYTES * counts.size());
         accounts.add(
                 quota.memberBytes(),
                 group.name(),

@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.group.core;
 
+import io.flotilla.broker.coordinator.group.core.classic.ClassicGroup;
 import io.flotilla.model.id.PartitionId;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -51,6 +52,10 @@ final class Groups {
         Group group = byName.computeIfAbsent(change.group(), Group::new);
         usage.charge(group, change);
         group.apply(change);
+        ClassicGroup classic = group.classic();
+        if (classic != null && change instanceof StateChange.PartitionCounts) {
+            usage.chargeClassic(group, classic);
+        }
         if (group.pending().isEmpty()) {
             withPending.remove(group.name());
         } else {
@@ -68,6 +73,9 @@ final class Groups {
         List<StateChange> changes = new ArrayList<>();
         for (Group group : byName.values()) {
             String name = group.name();
+            if (group.partitionCounts() != null) {
+                changes.add(new StateChange.PartitionCounts(name, group.partitionCounts()));
+            }
             if (group.header() != null) {
                 changes.add(new StateChange.Header(name, group.header()));
             }

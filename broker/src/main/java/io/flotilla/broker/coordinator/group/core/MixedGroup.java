@@ -75,7 +75,7 @@ record MixedGroup(Group group, GroupContext context, EventTime now) {
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }
-        var builder = new DecisionBuilder(context.groups());
+        var builder = new DecisionBuilder(context);
         int epoch =
                 new Membership(context, builder, now).handleJoin(params, config).memberEpoch();
         session(memberId).endPoll();
@@ -138,7 +138,7 @@ record MixedGroup(Group group, GroupContext context, EventTime now) {
 
     /** An admin client may remove members of any protocol, and names a static one by its instance id alone. */
     Decision<List<Optional<FlotillaError>>> leave(List<MemberIdentity> leaving) {
-        var builder = new DecisionBuilder(context.groups());
+        var builder = new DecisionBuilder(context);
         List<Optional<FlotillaError>> errors = new ArrayList<>();
         for (MemberIdentity named : leaving) {
             String memberId = named.memberId().isEmpty()

@@ -2,19 +2,26 @@ package io.flotilla.broker.coordinator.group.core;
 
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.TopicImage;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Commits offset 0 for partitions that are created while a group consumes their topic. Otherwise
- * {@code auto.offset.reset=latest} skips what is produced before a member looks up the log end (the loss described in
- * KIP-1327). The offset precedes the assignment in the log, so every owner of the partition finds it. Stateless.
+ * Commits offset 0 for partitions that are created while a group consumes their topic: it subscribes to the topic, or
+ * has an offset in it. Otherwise {@code auto.offset.reset=latest} skips what is produced before a consumer looks up the
+ * log end (the loss described in KIP-1327). Stateless.
+ *
+ * <p>A new coordinator tells which partitions are new from {@link Group#partitionCounts}. In every prefix of the log,
+ * those include each existing topic that the group began to consume, and no new partition that still awaits its offset.
  */
 final class NewPartitionOffsets {
     private NewPartitionOffsets() {}
@@ -22,24 +29,28 @@ final class NewPartitionOffsets {
     /** Handles the partitions that exist now and did not in {@code before}. */
     static void onTopicsChanged(
             Group group, GroupTopics before, GroupContext context, DecisionBuilder builder, EventTime now) {
-        commitFrom(topic -> partitionCount(before, topic), group, context, builder, now);
+        commitFrom(before::partitionCount, group, context, builder, now);
     }
 
-    /**
-     * Handles partitions created while the group had no coordinator. A complete target assignment shows which
-     * partitions existed before; without one, nothing is committed.
-     */
+    /** Handles the partitions that were created while the group had no coordinator. */
     static void onLoad(Group group, GroupContext context, DecisionBuilder builder, EventTime now) {
-        if (!group.hasMembers() || group.epoch() != group.assignmentEpoch()) {
-            return;
-        }
-        Map<TopicId, Integer> known = new TreeMap<>();
-        Stream.concat(
-                        group.targets().values().stream(),
-                        group.members().values().stream().map(StoredMember::held))
-                .flatMap(partitions -> partitions.all().stream())
-                .forEach(partition -> known.merge(partition.topic(), partition.partition() + 1, Math::max));
+        Map<TopicId, Integer> stored = group.partitionCounts();
+        Map<TopicId, Integer> known = stored == null ? assignedCounts(group, context) : stored;
         commitFrom(topic -> known.getOrDefault(topic, 0), group, context, builder, now);
+    }
+
+    /** Without stored counts, only a complete target assignment shows that a partition is new. */
+    private static Map<TopicId, Integer> assignedCounts(Group group, GroupContext context) {
+        Map<TopicId, Integer> known = counts(consumedTopics(group, context), context);
+        if (group.hasMembers() && group.epoch() == group.assignmentEpoch()) {
+            known.keySet().removeAll(subscribedTopics(group, context));
+            Stream.concat(
+                            group.targets().values().stream(),
+                            group.members().values().stream().map(StoredMember::held))
+                    .flatMap(partitions -> partitions.all().stream())
+                    .forEach(partition -> known.merge(partition.topic(), partition.partition() + 1, Math::max));
+        }
+        return known;
     }
 
     private static void commitFrom(
@@ -50,11 +61,12 @@ final class NewPartitionOffsets {
             EventTime now) {
         StoredOffset start = new StoredOffset(0, OptionalInt.empty(), "", now.wallMs(), 0);
         for (TopicId topic : consumedTopics(group, context)) {
-            if (context.topics().withId(topic).filter(TopicImage::isRestoring).isPresent()) {
-                continue; // offset 0 would take the place of the checkpoint's
+            int first = firstNew.applyAsInt(topic);
+            int count = context.topics().partitionCount(topic);
+            if (first >= count || getsOffsetsElsewhere(group, topic, context)) {
+                continue;
             }
-            int count = partitionCount(context.topics(), topic);
-            for (int number = firstNew.applyAsInt(topic); number < count; number++) {
+            for (int number = first; number < count; number++) {
                 PartitionId partition = new PartitionId(topic, number);
                 long bytes = GroupUsage.offsetGrowth(group, partition, start.metadata());
                 if (!group.offsets().containsKey(partition)
@@ -66,21 +78,91 @@ final class NewPartitionOffsets {
                 }
             }
         }
+        storeCounts(group, context, builder);
     }
 
-    /** The subscribed topics or, if all members have left, the topics they committed offsets for. */
-    private static Set<TopicId> consumedTopics(Group group, GroupContext context) {
-        Set<TopicId> topics = new TreeSet<>();
-        if (group.hasMembers()) {
-            group.subscriptions()
-                    .forEach(subscription -> topics.addAll(context.patterns().resolve(subscription)));
-        } else if (group.header() != null && group.storedGeneration() == null) {
-            group.offsets().keySet().forEach(partition -> topics.add(partition.topic()));
+    /** Whether offset 0 would take the place of a checkpoint's offset, or of one that a mirror copies. */
+    private static boolean getsOffsetsElsewhere(Group group, TopicId id, GroupContext context) {
+        TopicImage topic = context.topics().withId(id).orElseThrow();
+        return topic.isRestoring()
+                || (topic.isMirrored()
+                        && group.memberCount() == 0
+                        && group.offsetsOf(id).values().stream().allMatch(StoredOffset::copied));
+    }
+
+    /** Whether a change that is about to be applied can alter the topics that its group consumes. */
+    static boolean mayChangeTopics(StateChange change, @Nullable Group group) {
+        return switch (change) {
+            case StateChange.Member member -> {
+                StoredMember old = group == null ? null : group.member(member.memberId());
+                StoredMember next = member.value();
+                yield old == null
+                        || next == null
+                        || !old.config().subscription().equals(next.config().subscription());
+            }
+            case StateChange.Offset offset ->
+                group == null
+                        || offset.value() == null
+                        || group.offsetsOf(offset.partition().topic()).isEmpty();
+            default -> change instanceof StateChange.Classic;
+        };
+    }
+
+    /**
+     * Follows a decision that changed the topics that a group consumes. Added topics precede the decision's records,
+     * and removed ones follow them, because a new coordinator takes a consumed topic without a count for a new one.
+     */
+    static void onConsumedTopicsChanged(Group group, GroupContext context, DecisionBuilder builder) {
+        SortedMap<TopicId, Integer> stored = group.partitionCounts();
+        SortedMap<TopicId, Integer> current = countsToStore(group, context);
+        if (current != null) {
+            SortedMap<TopicId, Integer> both = new TreeMap<>(current);
+            both.putAll(stored == null ? Map.of() : stored);
+            if (!both.equals(stored)) {
+                builder.addFirst(new StateChange.PartitionCounts(group.name(), both));
+            }
         }
+        store(current, group, builder);
+    }
+
+    /** Marks all partitions that exist now as known to the group. */
+    static void storeCounts(Group group, GroupContext context, DecisionBuilder builder) {
+        store(countsToStore(group, context), group, builder);
+    }
+
+    private static void store(@Nullable SortedMap<TopicId, Integer> counts, Group group, DecisionBuilder builder) {
+        if (!Objects.equals(counts, group.partitionCounts())) {
+            builder.add(new StateChange.PartitionCounts(group.name(), counts));
+        }
+    }
+
+    /** Null if the group has neither subscriptions nor offsets, so that the counts do not keep it from deletion. */
+    private static @Nullable SortedMap<TopicId, Integer> countsToStore(Group group, GroupContext context) {
+        boolean consumes = !group.offsets().isEmpty()
+                || group.hasMembers()
+                || !group.classicSubscription().topics().isEmpty();
+        return consumes && context.topics().featureLevel() >= FeatureRange.PARTITION_COUNTS
+                ? counts(consumedTopics(group, context), context)
+                : null;
+    }
+
+    private static SortedMap<TopicId, Integer> counts(Set<TopicId> topics, GroupContext context) {
+        SortedMap<TopicId, Integer> counts = new TreeMap<>();
+        topics.forEach(topic -> counts.put(topic, context.topics().partitionCount(topic)));
+        return counts;
+    }
+
+    /** Offsets count even while there are members, because those that read the topic may be restarting. */
+    private static Set<TopicId> consumedTopics(Group group, GroupContext context) {
+        Set<TopicId> topics = subscribedTopics(group, context);
+        topics.addAll(group.topicsWithOffsets());
         return topics;
     }
 
-    private static int partitionCount(GroupTopics topics, TopicId id) {
-        return topics.withId(id).map(topic -> topic.partitions().size()).orElse(0);
+    private static Set<TopicId> subscribedTopics(Group group, GroupContext context) {
+        Set<TopicId> topics = new TreeSet<>(context.patterns().resolve(group.classicSubscription()));
+        group.subscriptions()
+                .forEach(subscription -> topics.addAll(context.patterns().resolve(subscription)));
+        return topics;
     }
 }

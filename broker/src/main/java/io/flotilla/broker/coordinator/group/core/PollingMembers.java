@@ -40,7 +40,7 @@ record PollingMembers(GroupContext context, EventTime now) {
                 || member.config().classic()) {
             return DecisionBuilder.reject(MemberValidation.unknownMember(heartbeat.group(), heartbeat.memberId()));
         }
-        var builder = new DecisionBuilder(context.groups());
+        var builder = new DecisionBuilder(context);
         if (heartbeat.memberEpoch() < 0) {
             new Membership(context, builder, now).leave(session, heartbeat.memberEpoch() == ConsumerHeartbeat.LEAVE);
             return builder.build(new Assignment(heartbeat.memberEpoch(), List.of(), 0, 0, false));
@@ -115,7 +115,7 @@ record PollingMembers(GroupContext context, EventTime now) {
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }
-        var builder = new DecisionBuilder(context.groups());
+        var builder = new DecisionBuilder(context);
         Group before = context.groups().named(join.group());
         boolean first = before == null || (!before.hasMembers() && !before.hasClassicGeneration());
         if (first) {

@@ -40,7 +40,7 @@ final class RestoredOffsets {
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }
-        var builder = new DecisionBuilder(context.groups());
+        var builder = new DecisionBuilder(context);
         Group group = context.groups().named(name);
         List<Integer> kept = new ArrayList<>();
         for (SavedOffset saved : offsets) {

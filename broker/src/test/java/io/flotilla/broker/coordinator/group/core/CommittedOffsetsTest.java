@@ -113,7 +113,7 @@ class CommittedOffsetsTest {
                         "INVALID_REQUEST",
                         "UNKNOWN_TOPIC_ID",
                         "OFFSET_METADATA_TOO_LARGE");
-        assertThat(decision.records()).hasSize(1);
+        assertThat(decision.records()).hasSize(2); // the partition counts and one offset
     }
 
     @Test
@@ -443,7 +443,7 @@ class CommittedOffsetsTest {
             group.topics.delete("orders").create("orders", 3);
         }
 
-        assertThat(group.topicsChanged().core().snapshot()).hasSize(1);
+        assertThat(group.topicsChanged().core().snapshot()).hasSize(2); // the partition counts and one offset
         assertThat(group.committed("bills", 0)).isEqualTo(9);
     }
 

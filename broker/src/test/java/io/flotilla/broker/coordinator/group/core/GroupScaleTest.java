@@ -34,7 +34,7 @@ class GroupScaleTest {
         for (int round = 0; round < 1_000; round++) {
             records.forEach(core::replay);
         }
-        assertThat(core.snapshot()).hasSize(1_000);
+        assertThat(core.snapshot()).hasSize(1_001); // with the partition counts
     }
 
     @Test

@@ -109,7 +109,7 @@ class MemberLeaseTest {
         assertThat(group.log).hasSize(records);
 
         group.topics.atFeatureLevel(FeatureRange.STREAM_BROKERS);
-        group.topicsChanged();
+        records = group.topicsChanged().log.size();
         lease(500);
         lease(500);
         assertThat(group.log).hasSize(records + 1);

@@ -180,7 +180,7 @@ class PendingOffsetsTest {
 
         assertThat(group.core().hasOpenTransactions()).isTrue();
         assertThat(group.core().openTransactions()).isEqualTo(Map.of(GROUP, Set.of(next)));
-        assertThat(group.core().snapshot()).hasSize(2);
+        assertThat(group.core().snapshot()).hasSize(3); // the partition counts, an offset and a pending one
         end(next, false);
         assertThat(group.committed("orders", 0)).isEqualTo(5);
     }
