@@ -7,10 +7,12 @@ import io.flotilla.broker.coordinator.group.core.assignor.RangeAssignor;
 import io.flotilla.broker.coordinator.group.core.assignor.UniformAssignor;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.replication.partition.request.TransactionClient;
+import io.flotilla.broker.request.api.data.ControllerRevision;
 import io.flotilla.broker.request.api.group.GroupAdminClient;
 import io.flotilla.broker.request.api.group.GroupApi;
 import io.flotilla.broker.request.api.group.GroupLagCollector;
 import io.flotilla.broker.request.api.group.PartitionLagClient;
+import io.flotilla.broker.request.api.group.PartitionWaiter;
 import io.flotilla.broker.request.api.share.ShareLagCollector;
 import io.flotilla.broker.request.rpc.group.CoordinationService;
 import io.flotilla.model.image.InternalTopic;
@@ -67,7 +69,15 @@ final class GroupEngine {
     GroupApi api() {
         var method = base.peers.method(CoordinationServiceGrpc.getCoordinateMethod());
         var queries = new GroupAdminClient(hosted.router(method), base.peers);
+        var partitions =
+                new PartitionWaiter(base.image, new ControllerRevision(base.forwarder, base.clock), base.revisions);
         return new GroupApi(
-                shards, queries, hosted.topicCreator, hosted.locator, base.image, base.security.authorizer());
+                shards,
+                queries,
+                hosted.topicCreator,
+                hosted.locator,
+                base.image,
+                partitions,
+                base.security.authorizer());
     }
 }

@@ -60,6 +60,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -76,6 +77,7 @@ public final class GroupApi {
     private final InternalTopicCreator topic;
     private final CoordinatorLocator offsetsPartitions;
     private final BrokerEndpoints endpoints;
+    private final PartitionWaiter partitions;
     private final GroupAuthorizer authorizer;
 
     public GroupApi(
@@ -84,7 +86,9 @@ public final class GroupApi {
             InternalTopicCreator topic,
             CoordinatorLocator offsetsPartitions,
             BrokerEndpoints endpoints,
+            PartitionWaiter partitions,
             Authorizer authorizer) {
+        this.partitions = partitions;
         this.authorizer = new GroupAuthorizer(authorizer);
         this.coordinator = coordinator;
         this.admin = admin;
@@ -199,13 +203,15 @@ public final class GroupApi {
                         group,
                         request.getRenew() ? READ : DESCRIBE,
                         caller,
-                        reply -> wanted.stream()
+                        () -> wanted.stream()
                                 .flatMap(each -> authorizer.check(caller, DESCRIBE, each.topic()).stream())
                                 .filter(error -> error.code() != ErrorCode.UNKNOWN_TOPIC_ID)
                                 .findFirst()
-                                .ifPresentOrElse(
-                                        reply::onFailure,
-                                        () -> coordinator.fetchOffsets(group, wanted, request.getRenew(), reply)))
+                                .map(denied -> CompletableFuture.<List<FetchedOffset>>failedFuture(denied.exception()))
+                                .orElseGet(() -> whenKnown(
+                                        wanted,
+                                        caller,
+                                        reply -> coordinator.fetchOffsets(group, wanted, request.getRenew(), reply))))
                 .thenApply(all -> FetchOffsetsResponse.newBuilder()
                         .addAllOffsets(
                                 all.stream().map(GroupMessages::committed).toList())
@@ -230,19 +236,27 @@ public final class GroupApi {
                 group,
                 DESCRIBE,
                 caller,
-                reply -> coordinator.submit(
-                        group,
-                        (core, now) -> core.storedOffsets(group, wanted, memberId, memberEpoch, requireStable),
-                        reply));
+                () -> whenKnown(
+                        wanted.orElse(List.of()),
+                        caller,
+                        reply -> coordinator.submit(
+                                group,
+                                (core, now) -> core.storedOffsets(group, wanted, memberId, memberEpoch, requireStable),
+                                reply)));
+    }
+
+    private CompletableFuture<List<FetchedOffset>> whenKnown(
+            List<NamedPartitions> wanted, CallContext caller, Consumer<ResultCallback<List<FetchedOffset>>> read) {
+        return partitions.await(wanted, caller).thenCompose(known -> CallbackFuture.of(read));
     }
 
     private CompletableFuture<List<FetchedOffset>> fetch(
             String group,
             AclOperation operation,
             CallContext caller,
-            Consumer<ResultCallback<List<FetchedOffset>>> read) {
+            Supplier<CompletableFuture<List<FetchedOffset>>> read) {
         return authorizer
-                .ifAllowed(caller, operation, group, () -> CallbackFuture.of(read))
+                .ifAllowed(caller, operation, group, read)
                 .thenApply(offsets -> offsets.stream()
                         .filter(offset -> authorizer.acls().mayDescribeTopic(caller, offset.topic()))
                         .toList());

@@ -28,10 +28,12 @@ import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.broker.request.api.RevisionWaiter;
 import io.flotilla.broker.request.api.group.GroupAdminClient;
 import io.flotilla.broker.request.api.group.GroupApi;
+import io.flotilla.broker.request.api.group.PartitionWaiter;
 import io.flotilla.broker.request.rpc.InProcessBroker;
 import io.flotilla.broker.request.rpc.StubStream;
 import io.flotilla.broker.request.rpc.replication.ReplicaAdmission;
 import io.flotilla.broker.request.security.Authorizer;
+import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
@@ -52,6 +54,7 @@ import io.flotilla.proto.v1.CreateTopicsResponse;
 import io.flotilla.proto.v1.DeleteGroupsRequest;
 import io.flotilla.proto.v1.DescribeGroupsRequest;
 import io.flotilla.proto.v1.FetchOffsetsRequest;
+import io.flotilla.proto.v1.FetchOffsetsResponse;
 import io.flotilla.proto.v1.FindCoordinatorsRequest;
 import io.flotilla.proto.v1.FindCoordinatorsResponse;
 import io.flotilla.proto.v1.GroupState;
@@ -74,6 +77,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -114,6 +118,7 @@ class GroupsServiceTest {
             this::image,
             new InternalTopicCreator.Environment(loop, () -> new UUID(8, 8)),
             () -> new InternalTopicCreator.Settings(1, 0));
+    private final CompletableFuture<Long> controllerRevision = new CompletableFuture<>();
     private final InProcessBroker broker = new InProcessBroker(GroupsService.definition(
             new GroupApi(
                     shards,
@@ -127,6 +132,8 @@ class GroupsServiceTest {
                     creator,
                     places,
                     (id, listener) -> "client" + id + ":9092",
+                    new PartitionWaiter(
+                            this::image, () -> controllerRevision, new RevisionWaiter(stage.applied(), loop, loop)),
                     Authorizer.DISABLED),
             "CLIENT",
             loop));
@@ -311,6 +318,38 @@ class GroupsServiceTest {
     }
 
     @Test
+    void fetchWaitsForAPartitionThatTheCoordinatorHasNotLearnedOf() {
+        offsetsLedBy(1, 5);
+        result(commit("", 0, 7));
+        controllerRevision.complete(image().revision() + 1);
+
+        var fetched = fetch(2);
+        stage.show(Cluster.change(image(), new PartitionSet(Cluster.ORDERS, 2, Cluster.led(1, 0, 0))));
+        settle();
+
+        assertThat(result(fetched).getOffsetsList())
+                .extracting(offset -> offset.getOffset())
+                .containsExactly(0L);
+    }
+
+    @Test
+    void partitionThatDoesNotExistHasNoOffset() {
+        offsetsLedBy(1, 5);
+        controllerRevision.complete(image().revision());
+
+        assertThat(result(fetch(2)).getOffsetsList()).isEmpty();
+    }
+
+    @Test
+    void withoutAControllerOnlyTheFetchOfAnUnknownPartitionFails() {
+        offsetsLedBy(1, 5);
+        controllerRevision.complete(-1L);
+
+        assertThat(result(fetch(1)).getOffsetsList()).isEmpty();
+        assertThat(error(fetch(2)).code()).isEqualTo(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+    }
+
+    @Test
     void adminRequestsAreForwardedToTheCoordinator() {
         offsetsLedBy(1, 5);
         result(commit("", 0, 7));
@@ -382,6 +421,17 @@ class GroupsServiceTest {
                 .build());
         settle();
         return commit;
+    }
+
+    private ListenableFuture<FetchOffsetsResponse> fetch(int partition) {
+        var request = FetchOffsetsRequest.newBuilder().setGroup(GROUP);
+        request.addPartitionsBuilder()
+                .addPartitions(partition)
+                .getTopicBuilder()
+                .setName("orders");
+        var fetched = groups.fetchOffsets(request.build());
+        settle();
+        return fetched;
     }
 
     private io.flotilla.proto.v1.GroupDescription describe() {
