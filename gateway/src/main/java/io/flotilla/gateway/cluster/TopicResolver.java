@@ -24,21 +24,25 @@ public final class TopicResolver {
     private final Authorizer authorizer;
     private final Supplier<MetadataImage> image;
     private final Supplier<CompletableFuture<Long>> controllerRevision;
+    private final Supplier<CompletableFuture<Long>> confirmedRevision;
     private final BiFunction<Long, CallContext, CompletableFuture<MetadataImage>> awaitRevision;
     private volatile boolean lastCatchUpFailed;
 
     /**
      * @param controllerRevision the active controller's revision; negative if there is none
+     * @param confirmedRevision the same, but never from a deposed controller
      * @param awaitRevision waits, until the caller's deadline, for an image at or above the given revision
      */
     public TopicResolver(
             Supplier<MetadataImage> image,
             Supplier<CompletableFuture<Long>> controllerRevision,
+            Supplier<CompletableFuture<Long>> confirmedRevision,
             BiFunction<Long, CallContext, CompletableFuture<MetadataImage>> awaitRevision,
             Authorizer authorizer) {
         this.authorizer = authorizer;
         this.image = image;
         this.controllerRevision = controllerRevision;
+        this.confirmedRevision = confirmedRevision;
         this.awaitRevision = awaitRevision;
     }
 
@@ -100,9 +104,18 @@ public final class TopicResolver {
         return topic.thenCompose(found -> resolve(found.name(), id.partition(), operation, caller));
     }
 
-    /** An image with every change that was committed before this call. Fails if no controller responds. */
+    /** The controller's image, which is stale if that controller has been deposed. Fails if none responds. */
     public CompletableFuture<MetadataImage> latestImage(CallContext caller) {
-        return controllerRevision.get().thenCompose(revision -> {
+        return imageAt(controllerRevision.get(), caller);
+    }
+
+    /** As {@link #latestImage}, but with every change committed before this call. Costs a write to the quorum's log. */
+    public CompletableFuture<MetadataImage> confirmedImage(CallContext caller) {
+        return imageAt(confirmedRevision.get(), caller);
+    }
+
+    private CompletableFuture<MetadataImage> imageAt(CompletableFuture<Long> requested, CallContext caller) {
+        return requested.thenCompose(revision -> {
             if (revision < 0) {
                 throw error(ErrorCode.LEADER_NOT_AVAILABLE, "this broker cannot reach the controller; retry later");
             }

@@ -160,6 +160,7 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
         TopicResolver topics = new TopicResolver(
                 () -> image,
                 () -> controllerRevision,
+                () -> controllerRevision,
                 (revision, caller) -> {
                     if (revision > image.revision()) {
                         catchUp.run();

@@ -109,6 +109,7 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
         TopicResolver topics = new TopicResolver(
                 () -> image,
                 () -> controllerRevision,
+                () -> controllerRevision,
                 (revision, caller) -> CompletableFuture.completedFuture(image),
                 Authorizer.DISABLED);
         context = new GatewayContext(

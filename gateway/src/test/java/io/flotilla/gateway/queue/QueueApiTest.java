@@ -1024,6 +1024,7 @@ class QueueApiTest {
         var topics = new TopicResolver(
                 () -> image,
                 () -> CompletableFuture.completedFuture(1L),
+                () -> CompletableFuture.completedFuture(1L),
                 (revision, caller) -> CompletableFuture.completedFuture(image),
                 Authorizer.DISABLED);
         return new GatewayContext(

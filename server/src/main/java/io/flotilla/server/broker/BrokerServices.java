@@ -133,8 +133,7 @@ final class BrokerServices {
                 Objects.requireNonNull(base.config.listeners().advertised().get(INTERNAL));
         this.gatewayChannels = base.newChannels(() -> ownServices(base, forwardedLogs, forwardedGroups));
         this.transports = transports(base, self, gatewayPath, coordinator);
-        this.topics = new TopicResolver(
-                base.applied::image, lookups.controllerRevision(), base.revisions::await, base.security.authorizer());
+        this.topics = topicResolver(base, lookups);
         GatewayContext gateway = gateway(base, self, engine);
         SchemaResolver resolver = SchemaResolver.create(
                 gateway, base.schemaStore, base.security.authorizer(), base.ports.schemaWorkers());
@@ -158,6 +157,15 @@ final class BrokerServices {
                 ForwardedProduceCall.intercept(forwardedLogs, base.budget),
                 TrashService.forBrokers(engine.trash(), base.ports.readers().newQueue(), base.clock),
                 forwardedGroups);
+    }
+
+    private static TopicResolver topicResolver(BrokerContext base, PartitionLookup.Ports lookups) {
+        return new TopicResolver(
+                base.applied::image,
+                lookups.controllerRevision(),
+                ControllerRevision.confirmed(base.forwarder, base.clock),
+                base.revisions::await,
+                base.security.authorizer());
     }
 
     private ProbeService probeService(BrokerContext base) {

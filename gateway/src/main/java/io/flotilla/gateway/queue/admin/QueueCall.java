@@ -80,15 +80,22 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
 
     /** Includes the changes that were made through other brokers before this call. */
     CompletableFuture<MetadataImage> latestImage() {
-        return context.topics().latestImage(caller).thenApply(image -> {
-            if (image.featureLevel() < FeatureRange.QUEUES) {
-                throw error(
-                        ErrorCode.UNSUPPORTED_VERSION,
-                        "queues need feature level " + FeatureRange.QUEUES + ", the cluster is at "
-                                + image.featureLevel() + "; upgrade all nodes, then run 'flotilla features --upgrade'");
-            }
-            return image;
-        });
+        return context.topics().latestImage(caller).thenApply(QueueCall::checkLevel);
+    }
+
+    /** For the start of a request that deletes or replaces something, which a deposed controller must not mislead. */
+    CompletableFuture<MetadataImage> confirmedImage() {
+        return context.topics().confirmedImage(caller).thenApply(QueueCall::checkLevel);
+    }
+
+    private static MetadataImage checkLevel(MetadataImage image) {
+        if (image.featureLevel() < FeatureRange.QUEUES) {
+            throw error(
+                    ErrorCode.UNSUPPORTED_VERSION,
+                    "queues need feature level " + FeatureRange.QUEUES + ", the cluster is at " + image.featureLevel()
+                            + "; upgrade all nodes, then run 'flotilla features --upgrade'");
+        }
+        return image;
     }
 
     /** The queue's topic. A known queue is found without the controller too. */

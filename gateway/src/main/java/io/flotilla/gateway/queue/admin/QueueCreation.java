@@ -53,7 +53,7 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
         }
         request.getConfigsMap()
                 .forEach((key, value) -> QueueConfigs.check(call.name(), request.getSource(), key, value));
-        return call.latestImage()
+        return call.confirmedImage()
                 .thenAccept(this::checkMetadata)
                 .thenCompose(
                         checked -> CompletableFuture.allOf(checkGroup(call.name()), checkGroup(call.deadLetters())))

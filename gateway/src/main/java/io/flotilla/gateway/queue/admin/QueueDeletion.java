@@ -33,7 +33,7 @@ record QueueDeletion(QueueCall call) {
         for (String part : List.of(call.name(), call.deadLetters())) {
             call.require(AclOperation.DELETE, Resource.topic(part), Resource.group(part));
         }
-        return call.latestImage()
+        return call.confirmedImage()
                 .thenCompose(this::delete)
                 .thenApply(deleted ->
                         DeleteQueueResponse.newBuilder().setDeleted(deleted).build());

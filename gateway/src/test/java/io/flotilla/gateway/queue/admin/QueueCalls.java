@@ -15,14 +15,43 @@ import io.flotilla.proto.internal.v1.ShareResponse;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /** Requests for the queue "jobs" that need only its leaders. */
 final class QueueCalls {
     private QueueCalls() {}
 
-    @SuppressWarnings("NullAway") // the leaders are reached through the router alone
     static QueueCall of(Supplier<MetadataImage> image, ManualLoop loop, Router<ShareRequest, ShareResponse> router) {
+        var topics = new TopicResolver(
+                image,
+                CompletableFuture::new,
+                CompletableFuture::new,
+                (revision, caller) -> new CompletableFuture<>(),
+                Authorizer.DISABLED);
+        return of(image, topics, loop, router);
+    }
+
+    /** The broker and a deposed controller know only the stale image. No coordinator or leader responds. */
+    @SuppressWarnings("NullAway") // the router is not reached
+    static QueueCall afterFailover(MetadataImage stale, MetadataImage latest) {
+        var applied = new AtomicReference<>(stale);
+        var topics = new TopicResolver(
+                applied::get,
+                () -> CompletableFuture.completedFuture(1L),
+                () -> CompletableFuture.completedFuture(2L),
+                (revision, caller) -> CompletableFuture.completedFuture(
+                        applied.updateAndGet(image -> revision == 2 ? latest : image)),
+                Authorizer.DISABLED);
+        return of(applied::get, topics, new ManualLoop(), null);
+    }
+
+    @SuppressWarnings("NullAway") // the leaders are reached through the router alone
+    private static QueueCall of(
+            Supplier<MetadataImage> image,
+            TopicResolver topics,
+            ManualLoop loop,
+            Router<ShareRequest, ShareResponse> router) {
         var context = new GatewayContext(
                 new Endpoint("localhost", 1),
                 image,
@@ -31,11 +60,7 @@ final class QueueCalls {
                 () -> false,
                 List::of,
                 name -> false,
-                new TopicResolver(
-                        image,
-                        CompletableFuture::new,
-                        (revision, caller) -> new CompletableFuture<>(),
-                        Authorizer.DISABLED),
+                topics,
                 CompletableFuture::new,
                 null,
                 List.of(loop),
