@@ -28,7 +28,7 @@ import java.util.function.Supplier;
  * of the response, so that the client does not retry it elsewhere. Thread-safe; never blocks.
  *
  * @param controllerRevision negative if no controller responds
- * @param confirmedRevision the same, but never from a deposed controller, which may not know of a deletion
+ * @param confirmedRevision the same, but never from a deposed controller, which may not know of a deletion or a restore
  */
 public record TrashApi(
         GrpcPeerClient peers,
@@ -96,12 +96,21 @@ public record TrashApi(
 
     public CompletableFuture<ReleaseTrashResponse> release(ReleaseTrashRequest request, CallContext caller) {
         return authorized(caller, AclOperation.ALTER, () -> {
-            var response = latestRevision()
-                    .thenCompose(revision -> peers.method(TrashServiceGrpc.getReleaseTrashMethod())
-                            .call(
-                                    request.getBrokerId(),
-                                    request.toBuilder().setMinRevision(revision).build(),
-                                    timeoutMs(caller)))
+            var response = confirmedRevision
+                    .get()
+                    .thenCompose(revision -> {
+                        if (revision < 0) {
+                            throw noController("another restore of these records")
+                                    .exception();
+                        }
+                        return peers.method(TrashServiceGrpc.getReleaseTrashMethod())
+                                .call(
+                                        request.getBrokerId(),
+                                        request.toBuilder()
+                                                .setMinRevision(revision)
+                                                .build(),
+                                        timeoutMs(caller));
+                    })
                     .exceptionally(failure -> ReleaseTrashResponse.newBuilder()
                             .setError(errorOf(failure))
                             .build());
@@ -111,11 +120,16 @@ public record TrashApi(
 
     /** Without a controller, neither broker can tell whether it has missed a deletion. */
     private static PurgeTrashResponse unconfirmed(PurgeTrashResponse purged) {
-        var error = FlotillaError.notApplied(
-                ErrorCode.OVERLOADED, "no controller responds, so the broker may not know of a recent deletion");
         return purged.hasError()
                 ? purged
-                : purged.toBuilder().setError(Errors.toMessage(error)).build();
+                : purged.toBuilder()
+                        .setError(Errors.toMessage(noController("a recent deletion")))
+                        .build();
+    }
+
+    private static FlotillaError noController(String missed) {
+        return FlotillaError.notApplied(
+                ErrorCode.OVERLOADED, "no controller responds, so the broker may not know of " + missed);
     }
 
     private <R> CompletableFuture<R> authorized(
