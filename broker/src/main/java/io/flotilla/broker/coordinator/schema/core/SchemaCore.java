@@ -245,7 +245,7 @@ public final class SchemaCore {
         // Equal schemas may reference equal versions of different subjects. Only those of a live version are sure to
         // stay.
         boolean keepsStored = state.hasLiveVersion(id) || (state.isUsed(id) && imported.getDeleted());
-        List<SchemaRecord> changes = new ArrayList<>(keepsStored ? List.of() : List.of(record(withKeptText(schema))));
+        List<SchemaRecord> changes = new ArrayList<>(keepsStored ? List.of() : List.of(record(withKeptParts(schema))));
         changes.add(record(next));
         checkRoom(changes);
         changes.forEach(this::write);
@@ -255,13 +255,19 @@ public final class SchemaCore {
                 .build();
     }
 
-    /** Clients count the message indexes of a soft-deleted version's records in its text, so that must not change. */
-    private StoredSchema withKeptText(StoredSchema schema) {
-        if (schema.getSchema().getType() != SchemaType.SCHEMA_TYPE_PROTOBUF || !state.isUsed(schema.getId())) {
+    /**
+     * A soft-deleted version keeps its properties, as a live one does. It also keeps its Protobuf text, in which
+     * clients count the message indexes of its records.
+     */
+    private StoredSchema withKeptParts(StoredSchema schema) {
+        if (!state.isUsed(schema.getId())) {
             return schema;
         }
-        StoredSchema.Builder kept = schema.toBuilder();
-        kept.getSchemaBuilder().setText(state.schema(schema.getId()).getSchema().getText());
+        StoredSchema.Builder kept = SchemaProperties.with(schema, state.metadata(schema.getId())).toBuilder();
+        if (schema.getSchema().getType() == SchemaType.SCHEMA_TYPE_PROTOBUF) {
+            kept.getSchemaBuilder()
+                    .setText(state.schema(schema.getId()).getSchema().getText());
+        }
         return kept.build();
     }
 

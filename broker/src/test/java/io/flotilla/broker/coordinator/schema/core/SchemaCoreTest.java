@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -153,6 +154,26 @@ class SchemaCoreTest extends SchemaFixture {
         assertThat(subject("a").getVersionsList())
                 .extracting(SchemaVersion::getVersion)
                 .containsExactly(2, 5, 6);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a, shop, bank", "b, shop, bank", "b, shop, ", "b, , bank"})
+    void anImportKeepsThePropertiesOfASoftDeletedSchema(
+            String subject, @Nullable String owner, @Nullable String newOwner) {
+        Schema stored = add(ownedBy(owner, imported("a", "one", 7, 3))).getSchema();
+        remove("a", false);
+
+        assertThat(add(ownedBy(newOwner, imported(subject, "one", 7, 4))).getSchema())
+                .isEqualTo(stored);
+        reloadCompacted();
+        assertThat(get(7, name -> true).getSchema().getSchema().getMetadata()).isEqualTo(stored.getMetadata());
+    }
+
+    private static AddVersion.Builder ownedBy(@Nullable String owner, AddVersion.Builder request) {
+        if (owner != null) {
+            request.getSchemaBuilder().getSchemaBuilder().getMetadataBuilder().putProperties("owner", owner);
+        }
+        return request;
     }
 
     @Test
