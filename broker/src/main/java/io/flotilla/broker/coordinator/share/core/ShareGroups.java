@@ -468,6 +468,7 @@ public final class ShareGroups {
                         "a copy of job states needs", FeatureRange.MIRRORED_SHARE_STATE, image.featureLevel())
                 .or(() -> checkNew(group, List.of(id)))
                 .or(() -> ShareSlices.check(request, stored, mirrored))
+                .or(() -> checkRedriven(request.getRedriven()))
                 .or(() -> accounts.check(quota.offsetBytes(), group, ShareSlices.growthBytes(slice, stored)));
         if (error.isPresent()) {
             return reject(error.get());
@@ -497,6 +498,7 @@ public final class ShareGroups {
         Optional<FlotillaError> error = TopicImage.checkRestoring(topicId, topic)
                 .or(() -> checkNew(group, List.of(id)))
                 .or(() -> accounts.check(quota.offsetBytes(), group, saved.getSerializedSize()))
+                .or(() -> checkRedriven(state.getRedriven()))
                 .or(() -> defect(saved).map(defect -> FlotillaError.notApplied(ErrorCode.INVALID_REQUEST, defect)));
         if (error.isPresent()) {
             return reject(error.get());
@@ -518,6 +520,14 @@ public final class ShareGroups {
             store.writePage(group, id, page.getNumber(), page.toBuilder().setBaseEpoch(head.getBaseEpoch()));
         }
         return accept(true);
+    }
+
+    private static Optional<FlotillaError> checkRedriven(SharePosition position) {
+        return position.getOffset() >= 0
+                ? Optional.empty()
+                : Optional.of(FlotillaError.notApplied(
+                        ErrorCode.INVALID_REQUEST,
+                        "the source's redrive position is " + position.getOffset() + ", and must be at least 0"));
     }
 
     private static Optional<String> defect(SavedSharePartition saved) {

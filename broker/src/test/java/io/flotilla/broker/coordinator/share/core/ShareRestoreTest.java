@@ -21,6 +21,7 @@ import io.flotilla.proto.internal.v1.SharePage;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -122,6 +123,18 @@ class ShareRestoreTest {
 
         share.getHeadBuilder().getProgressBuilder().setNextOffset(0);
         assertThat(restore(share)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-1, INVALID_REQUEST", "0, "})
+    void negativeRedrivePositionIsRejected(long offset, @Nullable ErrorCode expected) {
+        var state = SavedGroupState.newBuilder().setRedriven(ShareGroups.position(PARTITION, offset));
+
+        FlotillaError error = target.append(target.groups.restore(GROUP, TOPIC, state.build()))
+                .error();
+
+        assertThat(error == null ? null : error.code()).isEqualTo(expected);
+        assertThat(target.groups.contains(GROUP)).isEqualTo(expected == null);
     }
 
     private Optional<ErrorCode> restore(SharePage page) {

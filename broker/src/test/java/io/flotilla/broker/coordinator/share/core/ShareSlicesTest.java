@@ -196,6 +196,17 @@ class ShareSlicesTest {
     }
 
     @Test
+    void negativeRedrivePositionIsRejected() {
+        var request = ImportShareState.newBuilder();
+
+        assertThat(importError(request.setRedriven(ShareGroups.position(PARTITION, -1))))
+                .isEqualTo(ErrorCode.INVALID_REQUEST);
+        assertThat(standby.contains(GROUP)).isFalse();
+        assertThat(importError(request.setRedriven(ShareGroups.position(PARTITION, 0))))
+                .isNull();
+    }
+
+    @Test
     void redrivePositionsAndDeletionsAreFollowed() {
         copy(0);
         var redriven = ShareGroups.position(PARTITION, 5);
