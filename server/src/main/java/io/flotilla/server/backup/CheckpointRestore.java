@@ -22,13 +22,14 @@ import io.flotilla.quorum.command.admin.RestoredMetadata;
 import io.flotilla.quorum.raft.config.NodeIdentity;
 import io.flotilla.quorum.raft.config.Voter;
 import io.flotilla.quorum.raft.storage.LostMajorityRecovery;
+import io.flotilla.quorum.raft.storage.StrictFiles;
 import io.flotilla.server.backup.BucketBackup.Loaded;
 import io.flotilla.server.backup.RestoreClaims.Plan;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
@@ -221,12 +222,16 @@ public final class CheckpointRestore {
         return UUID.nameUUIDFromBytes((plan.id() + " " + voters + open).getBytes(StandardCharsets.UTF_8));
     }
 
-    private boolean isComplete(Plan plan, Loaded saved) {
+    private boolean isComplete(Plan plan, Loaded saved) throws IOException {
+        for (Path directory : directories.all()) {
+            if (NodeDirectories.isMarked(directory)) {
+                return false;
+            }
+        }
         try {
             return (isVoter || config.broker())
-                    && directories.all().stream().noneMatch(NodeDirectories::isMarked)
                     && (!isVoter
-                            || Files.exists(
+                            || StrictFiles.exists(
                                     directories.metadata.orElseThrow().resolve("raft/" + quorumId(plan, saved))))
                     && directories.logs.stream()
                             .map(path ->

@@ -13,6 +13,7 @@ import io.flotilla.quorum.raft.config.NodeIdentity;
 import io.flotilla.quorum.raft.config.Voter;
 import io.flotilla.quorum.raft.storage.LostMajorityRecovery;
 import io.flotilla.quorum.raft.storage.LostMajorityRecovery.Survivor;
+import io.flotilla.quorum.raft.storage.StrictFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -56,7 +57,7 @@ public final class ClusterBackup implements AutoCloseable {
     /** Reads one node's manifest; throws if the backup has no complete copy of that node. */
     static Manifest manifest(Path backup, int nodeId) throws IOException {
         Path folder = folder(backup, nodeId);
-        if (!Files.exists(folder.resolve(Manifest.FILE))) {
+        if (!StrictFiles.exists(folder.resolve(Manifest.FILE))) {
             throw new IOException(backup + " has no complete backup of node " + nodeId + ": "
                     + folder.resolve(Manifest.FILE) + " does not exist");
         }

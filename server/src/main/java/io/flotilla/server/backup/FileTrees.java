@@ -5,6 +5,7 @@ import com.google.common.hash.Hashing;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.flotilla.quorum.raft.storage.DurableFiles;
+import io.flotilla.quorum.raft.storage.StrictFiles;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,7 +31,7 @@ final class FileTrees {
         Path target = root.resolve(path);
         if (path.toString().lines().count() > 1) {
             throw new IOException(ErrorMessages.escape(source.toString()) + " has a line break in its name; remove it");
-        } else if (Files.isDirectory(source)) {
+        } else if (StrictFiles.isDirectory(source)) {
             Files.createDirectory(target);
             entries.add(new Manifest.Entry(Manifest.Entry.FOLDER, 0, path));
             for (Path child : list(source)) {
@@ -101,14 +102,14 @@ final class FileTrees {
 
     /** Sorted; empty if the folder does not exist. */
     static List<Path> list(Path folder) throws IOException {
-        try (Stream<Path> children = Files.exists(folder) ? Files.list(folder) : Stream.empty()) {
+        try (Stream<Path> children = StrictFiles.exists(folder) ? Files.list(folder) : Stream.empty()) {
             return children.sorted().toList();
         }
     }
 
     /** Does not follow links, and does nothing if the path does not exist. */
     static void delete(Path path) throws IOException {
-        if (Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
+        if (StrictFiles.exists(path, LinkOption.NOFOLLOW_LINKS)) {
             MoreFiles.deleteRecursively(path, RecursiveDeleteOption.ALLOW_INSECURE);
         }
     }

@@ -2,6 +2,7 @@ package io.flotilla.server.backup;
 
 import com.google.common.primitives.Ints;
 import io.flotilla.quorum.raft.storage.DurableFiles;
+import io.flotilla.quorum.raft.storage.StrictFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +23,7 @@ record GenerationFile(Path path) {
 
     /** Returns 0 if there is no such file. */
     int read() throws IOException {
-        if (!Files.exists(path)) {
+        if (!StrictFiles.exists(path)) {
             return 0;
         }
         Integer generation = Ints.tryParse(Files.readString(path).strip());

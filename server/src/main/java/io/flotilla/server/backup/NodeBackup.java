@@ -8,6 +8,7 @@ import io.flotilla.broker.storage.trash.Trash;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.quorum.raft.storage.DurableFiles;
+import io.flotilla.quorum.raft.storage.StrictFiles;
 import io.flotilla.server.config.NodeConfig;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -39,7 +40,7 @@ public final class NodeBackup {
         directories.requireOutside(backup);
         directories.refuseUnfinishedRestore();
         Path folder = ClusterBackup.folder(backup, config.nodeId());
-        if (Files.exists(folder)) {
+        if (StrictFiles.exists(folder)) {
             throw new IOException(folder + " already exists; use a new directory for each backup");
         }
         try (Closer locks = Closer.create()) {
@@ -74,7 +75,7 @@ public final class NodeBackup {
     /** A shared lock excludes the node, and works on a read-only snapshot. */
     private static void lock(Path directory, Closer locks) throws IOException {
         Path file = directory.resolve(NodeDirectories.LOCK);
-        if (!Files.exists(file)) {
+        if (!StrictFiles.exists(file)) {
             throw new IOException("no node has run in " + directory
                     + "; check log.dirs and metadata.log.dir, and that the disk is mounted");
         }

@@ -5,6 +5,7 @@ import io.flotilla.broker.storage.directory.StoreVersionFile;
 import io.flotilla.broker.storage.disk.FileDisk;
 import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.quorum.raft.storage.DurableFiles;
+import io.flotilla.quorum.raft.storage.StrictFiles;
 import io.flotilla.server.config.NodeConfig;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -88,8 +89,8 @@ public final class NodeDirectories {
                 .orElse("");
     }
 
-    static boolean isMarked(Path directory) {
-        return Files.exists(directory.resolve(RESTORE_MARKER));
+    static boolean isMarked(Path directory) throws IOException {
+        return StrictFiles.exists(directory.resolve(RESTORE_MARKER));
     }
 
     /** Accepts what an interrupted restore has left. */

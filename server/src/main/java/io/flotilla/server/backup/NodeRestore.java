@@ -4,6 +4,7 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.quorum.raft.config.Voter;
 import io.flotilla.quorum.raft.storage.DurableFiles;
 import io.flotilla.quorum.raft.storage.StoragePreflight;
+import io.flotilla.quorum.raft.storage.StrictFiles;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.VotersFile;
 import java.io.IOException;
@@ -171,7 +172,7 @@ public final class NodeRestore {
     private void checkOtherVoters(ClusterBackup cluster, int generation, List<Voter> voters) throws IOException {
         for (int other : cluster.nodes().keySet()) {
             Path file = ClusterBackup.folder(backup, other).resolve(USED_VOTERS);
-            String used = other != config.nodeId() && Files.exists(file) ? Files.readString(file) : "";
+            String used = other != config.nodeId() && StrictFiles.exists(file) ? Files.readString(file) : "";
             if (used.startsWith(generation + " ") && !used.equals(usedVoters(generation, voters))) {
                 throw new IOException("node " + other + " was restored with the voters "
                         + used.substring(used.indexOf(' ')).strip() + ", but this node would get " + voters

@@ -1,6 +1,7 @@
 package io.flotilla.server.config;
 
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.quorum.raft.storage.StrictFiles;
 import io.flotilla.server.input.ErrorMessages;
 import io.flotilla.server.input.InputFileException;
 import io.flotilla.server.input.PropertiesFile;
@@ -148,7 +149,7 @@ public final class KafkaVariables {
     private void read() throws InputFileException, ConfigException {
         refuseBitnami();
         Path mounted = root.resolve(MOUNTED_FILE);
-        if (Files.exists(mounted)) {
+        if (StrictFiles.mayExist(mounted)) {
             PropertiesFile file = PropertiesFile.read(mounted);
             file.problems().forEach(problem -> problems.add(mounted + ": " + problem));
             file.warnings().forEach(warning -> warnings.add(mounted + ": " + warning));

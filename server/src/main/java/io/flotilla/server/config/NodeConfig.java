@@ -5,6 +5,7 @@ import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.Durability;
+import io.flotilla.quorum.raft.storage.StrictFiles;
 import io.flotilla.server.input.ErrorMessages;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -343,18 +344,23 @@ public record NodeConfig(
         return logDirs;
     }
 
-    /** By default the metadata stays where it is, so that log.dirs can be extended and reordered. */
+    /**
+     * By default the metadata stays where it is, so that log.dirs can be extended and reordered. If only a directory
+     * that cannot be examined may have it, the start fails there, instead of formatting another.
+     */
     private static Path metadataDir(ServerProperties properties, List<Path> logDirs) {
         String given = properties.text(ServerKey.METADATA_LOG_DIR);
         if (!given.isBlank()) {
             return Path.of(given);
         }
-        return logDirs.stream()
-                .filter(directory ->
-                        Files.exists(directory.resolve(METADATA_FOLDER).resolve("meta.properties")))
+        List<Path> folders = logDirs.stream()
+                .map(directory -> directory.resolve(METADATA_FOLDER))
+                .toList();
+        return Stream.concat(
+                        folders.stream().filter(folder -> Files.exists(folder.resolve("meta.properties"))),
+                        folders.stream().filter(folder -> StrictFiles.mayExist(folder.resolve("meta.properties"))))
                 .findFirst()
-                .orElse(logDirs.get(0))
-                .resolve(METADATA_FOLDER);
+                .orElse(folders.getFirst());
     }
 
     /** A configured session timeout states which pauses to tolerate, so the default does not undercut it. */

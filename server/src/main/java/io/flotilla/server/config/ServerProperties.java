@@ -93,7 +93,7 @@ public final class ServerProperties {
             StorageBootstrap.addTo(resolved);
             return properties.with(resolved, prefixes);
         } catch (InputFileException e) {
-            throw new ConfigException(path.toString(), List.of(e.problem()), List.of());
+            throw new ConfigException(e.file(), List.of(e.problem()), List.of());
         }
     }
 

@@ -5,6 +5,7 @@ import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.proto.internal.v1.ScramCredentialRecord;
+import io.flotilla.quorum.raft.storage.StrictFiles;
 import io.flotilla.server.input.InputFileException;
 import io.flotilla.server.input.PropertiesFile;
 import io.flotilla.server.input.ResolvedProperties;
@@ -86,8 +87,9 @@ public final class StorageBootstrap {
     /** Adds the stored values that the entries do not set. */
     static void addTo(Map<String, String> entries) throws InputFileException {
         Path file = directories(entries)
+                .filter(Files::isExecutable) // tools may run without access to it, which the node itself refuses
                 .map(directory -> directory.resolve(FILE))
-                .filter(Files::exists)
+                .filter(StrictFiles::mayExist)
                 .findFirst()
                 .orElse(null);
         if (file != null) {
@@ -105,7 +107,7 @@ public final class StorageBootstrap {
         List<ScramCredentialSet> users = new ArrayList<>();
         for (Path directory : directories(node)) {
             Path file = directory.resolve(FILE);
-            if (Files.exists(file)) {
+            if (StrictFiles.exists(file)) {
                 String stored = PropertiesFile.read(file).values().getOrDefault(CREDENTIALS, "");
                 try {
                     for (String text : Splitter.on(',').omitEmptyStrings().split(stored)) {
@@ -181,7 +183,7 @@ public final class StorageBootstrap {
         for (Path directory : directories(node)) {
             Path identity = Stream.of(FILE, "meta.properties")
                     .map(directory::resolve)
-                    .filter(Files::exists)
+                    .filter(StrictFiles::mayExist)
                     .findFirst()
                     .orElse(null);
             if (identity == null) {

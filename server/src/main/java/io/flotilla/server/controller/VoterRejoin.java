@@ -19,6 +19,7 @@ import io.flotilla.quorum.raft.MetadataRaft;
 import io.flotilla.quorum.raft.config.RaftConfig;
 import io.flotilla.quorum.raft.storage.HaltMarker;
 import io.flotilla.quorum.raft.storage.RejoinMarker;
+import io.flotilla.quorum.raft.storage.StrictFiles;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.runtime.FatalFaultHandler;
 import io.flotilla.server.runtime.NodeThreads;
@@ -26,7 +27,6 @@ import io.flotilla.server.security.NodeSecurity;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -113,7 +113,7 @@ final class VoterRejoin {
             throw new IOException(message);
         }
         LOG.error("Waiting for an operator, because {}", message);
-        while (Files.exists(HaltMarker.file(directory))) {
+        while (StrictFiles.exists(HaltMarker.file(directory))) {
             QuorumDiscovery.pause();
             if (discovery.queryControllers().responses().stream()
                     .anyMatch(other -> QuorumDiscovery.isRecoveredSince(other, halt.revision()))) {

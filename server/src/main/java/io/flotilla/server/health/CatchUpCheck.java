@@ -4,6 +4,8 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.v1.DescribeQuorumResponse;
 import io.flotilla.quorum.raft.storage.RejoinMarker;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.input.ErrorMessages;
+import java.io.IOException;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -34,9 +36,13 @@ public final class CatchUpCheck {
             causes = ofBroker(config.nodeId(), image.get());
         }
         if (causes.isEmpty() && config.controller()) {
-            causes = RejoinMarker.exists(config.quorum().metadataDir())
-                    ? List.of("this node is still rejoining the metadata quorum")
-                    : controller.checkQuorum(this::ofVoter);
+            try {
+                causes = RejoinMarker.exists(config.quorum().metadataDir())
+                        ? List.of("this node is still rejoining the metadata quorum")
+                        : controller.checkQuorum(this::ofVoter);
+            } catch (IOException e) {
+                causes = List.of("this node cannot examine " + ErrorMessages.describe(e));
+            }
         }
         if (causes.isEmpty()) {
             caughtUp = true;

@@ -316,6 +316,16 @@ class KafkaVariablesTest {
         assertThat(load(ONE_NODE + "KAFKA_LOG_DIR=" + own).storage().logDirs()).containsExactly(own);
     }
 
+    @Test
+    void mountedFileThatCannotBeExaminedIsNotIgnored() throws Exception {
+        Path folder = Files.createDirectories(root.resolve("mnt/shared"));
+        Files.createSymbolicLink(folder.resolve("config"), Path.of("config"));
+
+        assertThatThrownBy(() -> load(ONE_NODE))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContaining("mnt/shared/config");
+    }
+
     private NodeConfig load(String lines) throws ConfigException {
         return load(variables(lines));
     }

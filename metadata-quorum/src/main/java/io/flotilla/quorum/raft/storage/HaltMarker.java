@@ -24,7 +24,7 @@ public record HaltMarker(long revision, String reason) {
 
     /** A corrupt file still counts as a halt. */
     public static Optional<HaltMarker> read(Path directory) throws IOException {
-        if (!Files.exists(file(directory))) {
+        if (!StrictFiles.exists(file(directory))) {
             return Optional.empty();
         }
         String[] lines = new String(Files.readAllBytes(file(directory)), StandardCharsets.UTF_8).split("\n", 2);

@@ -218,8 +218,8 @@ public final class LostMajorityRecovery implements AutoCloseable {
         Path raft = directory.resolve(RAFT);
         Path staged = directory.resolve(STAGED);
         Path backup = directory.resolve(marker.backup());
-        if (Files.exists(staged)) {
-            if (Files.exists(raft)) {
+        if (StrictFiles.exists(staged)) {
+            if (StrictFiles.exists(raft)) {
                 Files.move(raft, backup);
                 DurableFiles.syncDirectory(directory);
             }
@@ -237,9 +237,9 @@ public final class LostMajorityRecovery implements AutoCloseable {
         return backup;
     }
 
-    private String freeName() {
+    private String freeName() throws IOException {
         int number = 1;
-        while (Files.exists(directory.resolve(backupName(number)))) {
+        while (StrictFiles.exists(directory.resolve(backupName(number)))) {
             number++;
         }
         return backupName(number);

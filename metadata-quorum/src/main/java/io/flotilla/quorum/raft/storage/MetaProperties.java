@@ -36,7 +36,7 @@ record MetaProperties(NodeIdentity identity, UUID directoryId, boolean formatted
     }
 
     static Optional<MetaProperties> read(Path file) throws IOException {
-        if (!Files.exists(file)) {
+        if (!StrictFiles.exists(file)) {
             return Optional.empty();
         }
         Properties properties = new Properties();

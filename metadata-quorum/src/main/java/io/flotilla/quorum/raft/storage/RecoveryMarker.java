@@ -19,8 +19,8 @@ record RecoveryMarker(UUID quorumId, String backup) {
 
     private static final String FILE = "recovery.properties";
 
-    static void refuseUnfinished(Path directory) throws StorageRefusedException {
-        if (Files.exists(directory.resolve(FILE))) {
+    static void refuseUnfinished(Path directory) throws IOException {
+        if (StrictFiles.exists(directory.resolve(FILE))) {
             throw new StorageRefusedException("A recovery of " + directory
                     + " was started but did not complete. Run flotilla metadata-quorum recover again with the"
                     + " same options to complete it.");
@@ -29,7 +29,7 @@ record RecoveryMarker(UUID quorumId, String backup) {
 
     static Optional<RecoveryMarker> read(Path directory) throws IOException {
         Path file = directory.resolve(FILE);
-        if (!Files.exists(file)) {
+        if (!StrictFiles.exists(file)) {
             return Optional.empty();
         }
         Properties properties = new Properties();

@@ -15,8 +15,8 @@ public final class RejoinMarker {
 
     private RejoinMarker() {}
 
-    public static boolean exists(Path directory) {
-        return Files.exists(directory.resolve(FILE));
+    public static boolean exists(Path directory) throws IOException {
+        return StrictFiles.exists(directory.resolve(FILE));
     }
 
     /** Makes the next start rejoin, whatever the storage holds. */

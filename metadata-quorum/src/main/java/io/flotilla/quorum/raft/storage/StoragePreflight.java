@@ -82,9 +82,9 @@ public final class StoragePreflight {
     }
 
     private void refuseForeignGroups() throws IOException {
-        try (DirectoryStream<Path> groups = Files.newDirectoryStream(config.raftDirectory(), Files::isDirectory)) {
+        try (DirectoryStream<Path> groups = Files.newDirectoryStream(config.raftDirectory())) {
             for (Path group : groups) {
-                if (Files.exists(group.resolve("current")) && !group.equals(config.groupDirectory())) {
+                if (StrictFiles.exists(group.resolve("current")) && !group.equals(config.groupDirectory())) {
                     throw new StorageRefusedException("Directory " + group + " belongs to a cluster other than '"
                             + config.self().clusterId()
                             + "', or to its pre-recovery quorum. Check cluster.id and metadata.log.dir; never share a"
@@ -106,7 +106,7 @@ public final class StoragePreflight {
         }
     }
 
-    private void refuseUnclaimedStorage() throws StorageRefusedException {
+    private void refuseUnclaimedStorage() throws IOException {
         if (hasRaftMeta()) {
             throw new StorageRefusedException("Raft storage " + config.groupDirectory() + " exists, but "
                     + config.identityFile() + " does not. Restore that file from a backup, or rebuild this node: "
@@ -114,7 +114,7 @@ public final class StoragePreflight {
         }
     }
 
-    private void refuseLostStorage() throws StorageRefusedException {
+    private void refuseLostStorage() throws IOException {
         if (!hasRaftMeta()) {
             throw new StorageRefusedException(
                     config.identityFile() + " shows that this node has Raft storage, but " + config.groupDirectory()
@@ -124,12 +124,12 @@ public final class StoragePreflight {
         }
     }
 
-    private boolean hasRaftMeta() {
-        return Files.exists(config.groupDirectory().resolve("current").resolve("raft-meta"));
+    private boolean hasRaftMeta() throws IOException {
+        return StrictFiles.exists(config.groupDirectory().resolve("current").resolve("raft-meta"));
     }
 
     static void deleteRecursively(Path directory) throws IOException {
-        if (!Files.exists(directory)) {
+        if (!StrictFiles.exists(directory)) {
             return;
         }
         List<Path> deepestFirst;

@@ -97,7 +97,7 @@ final class StorageRepair {
         log.clear();
     }
 
-    private void checkSnapshots() throws StorageRefusedException {
+    private void checkSnapshots() throws IOException {
         boolean contiguous = log.isEmpty() || log.get(0).firstIndex() <= snapshotIndex + 1;
         for (Snapshot snapshot : corruptSnapshots) {
             String problem = "Snapshot " + snapshot.file() + " does not match its digest";
@@ -145,7 +145,7 @@ final class StorageRepair {
         List<LogEntryProto> logged = log.stream()
                 .flatMap(segment -> segment.configurations().stream())
                 .toList();
-        boolean exists = Files.exists(file); // an interrupted repair leaves it missing
+        boolean exists = StrictFiles.exists(file); // an interrupted repair leaves it missing
         if (exists && isIntact(Files.readAllBytes(file), logged)) {
             return;
         }
@@ -176,7 +176,7 @@ final class StorageRepair {
     private void moveTo(Path quarantine) throws IOException {
         for (Map.Entry<Path, String> entry : unusable.entrySet()) {
             Path file = entry.getKey();
-            if (Files.exists(file)) {
+            if (StrictFiles.exists(file)) {
                 LOG.warn(
                         "{}. Moving {} to {}; check the disk, then delete that directory",
                         entry.getValue(),

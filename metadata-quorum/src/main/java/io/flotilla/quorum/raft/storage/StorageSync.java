@@ -71,7 +71,7 @@ public final class StorageSync {
      */
     static void undoInterruptedInstall(Path group) throws IOException {
         Path snapshots = group.resolve("sm");
-        if (Files.exists(snapshots)) {
+        if (StrictFiles.exists(snapshots)) {
             return;
         }
         List<Path> displaced;

@@ -138,7 +138,7 @@ final class StoredLog {
     }
 
     private void readConfiguration(Path file) throws IOException {
-        if (Files.exists(file)) {
+        if (StrictFiles.exists(file)) {
             configuration = LogEntryProto.parseFrom(Files.readAllBytes(file));
         }
     }
@@ -158,8 +158,8 @@ final class StoredLog {
         }
 
         /** Whether the digest file exists, which is written last. */
-        boolean isFinished() {
-            return Files.exists(digestFile());
+        boolean isFinished() throws IOException {
+            return StrictFiles.exists(digestFile());
         }
 
         Path digestFile() {
@@ -169,13 +169,19 @@ final class StoredLog {
 
     /** The newest complete snapshot. */
     private static Optional<Snapshot> newestSnapshot(Path group) throws IOException {
-        return snapshots(group).stream().filter(Snapshot::isFinished).max(Comparator.comparingLong(Snapshot::index));
+        List<Snapshot> finished = new ArrayList<>();
+        for (Snapshot snapshot : snapshots(group)) {
+            if (snapshot.isFinished()) {
+                finished.add(snapshot);
+            }
+        }
+        return finished.stream().max(Comparator.comparingLong(Snapshot::index));
     }
 
     static List<Snapshot> snapshots(Path group) throws IOException {
         Path directory = group.resolve("sm");
         List<Snapshot> snapshots = new ArrayList<>();
-        try (Stream<Path> files = Files.exists(directory) ? Files.list(directory) : Stream.empty()) {
+        try (Stream<Path> files = StrictFiles.exists(directory) ? Files.list(directory) : Stream.empty()) {
             for (Path file : files.toList()) {
                 Matcher name = SNAPSHOT.matcher(String.valueOf(file.getFileName()));
                 if (name.matches()) {
