@@ -54,6 +54,19 @@ class AlterSecurityTest {
         assertThat(current.image().security().copiedAcls()).isEmpty();
     }
 
+    /** Old logs hold such ACLs, and a mirror copies its source's. */
+    @Test
+    void aclThatCanNeverMatchIsStillStoredAndDeleted() {
+        var acl = new Acl(new ResourcePattern(Resource.Type.TOPIC, false, "a"), "User:a", "999.1.1.1", READ, false);
+        var message = SecurityMessages.toMessage(acl);
+
+        cluster.accepted(command(SecurityOperation.newBuilder().addCreateAcls(message)));
+        assertThat(cluster.image().security().acls().stream()).containsExactly(acl);
+
+        cluster.accepted(command(SecurityOperation.newBuilder().addDeleteFilters(message)));
+        assertThat(cluster.image().security().acls().stream()).isEmpty();
+    }
+
     /** A client that does not know a resource type must not delete its ACLs with a filter for any type. */
     @ParameterizedTest
     @CsvSource({
