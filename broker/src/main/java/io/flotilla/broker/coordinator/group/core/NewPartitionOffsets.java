@@ -86,7 +86,7 @@ final class NewPartitionOffsets {
         TopicImage topic = context.topics().withId(id).orElseThrow();
         return topic.isRestoring()
                 || (topic.isMirrored()
-                        && group.memberCount() == 0
+                        && !subscribedTopics(group, context).contains(id)
                         && group.offsetsOf(id).values().stream().allMatch(StoredOffset::copied));
     }
 

@@ -212,6 +212,20 @@ class NewPartitionOffsetsTest extends ClassicClients {
     }
 
     @Test
+    void membersOfOtherTopicsDoNotGiveAMirroredPartitionAnOffset() {
+        group.topics.mirror("orders", false);
+        var copy = CopiedOffset.newBuilder()
+                .setTopicId(Ids.bytes(group.topics.id("orders")))
+                .setOffset(7);
+        group.topicsChanged().apply(group.core().copy(GROUP, List.of(copy.build()), group.now()));
+        group.joins("b", "bills");
+        group.settle().topics.extend("orders", 4);
+        group.topicsChanged();
+
+        assertThat(committed("orders", 4)).containsExactly(7L, -1L, -1L, -1L);
+    }
+
+    @Test
     void thePartitionCountsEndWithTheLastSubscription() {
         group.leaves("a", joined(), false);
 
