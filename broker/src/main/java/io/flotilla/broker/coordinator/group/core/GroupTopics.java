@@ -49,7 +49,7 @@ public final class GroupTopics {
                 : new GroupTopics(next, changes + 1, missingFrom(next));
     }
 
-    /** Whether no topic was created, deleted or given more partitions between this view and an earlier or later one. */
+    /** Whether no topic was created, deleted, restored or given more partitions between this view and another. */
     public boolean sameAs(GroupTopics other) {
         return changes == other.changes;
     }
@@ -84,6 +84,11 @@ public final class GroupTopics {
     /** 0 if there is no such topic. */
     int partitionCount(TopicId id) {
         return withId(id).map(topic -> topic.partitions().size()).orElse(0);
+    }
+
+    /** As {@link #partitionCount}, but 0 while the topic is being restored. */
+    int completePartitionCount(TopicId id) {
+        return withId(id).filter(TopicImage::isRestoring).isPresent() ? 0 : partitionCount(id);
     }
 
     /** Resolves a topic by name, id or both; null if there is no such topic. */
@@ -177,6 +182,7 @@ public final class GroupTopics {
             if (was != topic
                     && !(was.name().equals(topic.name())
                             && was.id().equals(topic.id())
+                            && was.isRestoring() == topic.isRestoring()
                             && was.partitions().size() == topic.partitions().size())) {
                 return false;
             }

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A new coordinator tells which partitions are new from {@link Group#partitionCounts}. In every prefix of the log,
  * those include each existing topic that the group began to consume, and no new partition that still awaits its offset.
+ * The partitions of a restored topic count from the end of its restore, when the checkpoint's offsets have arrived.
  */
 final class NewPartitionOffsets {
     private NewPartitionOffsets() {}
@@ -29,7 +30,7 @@ final class NewPartitionOffsets {
     /** Handles the partitions that exist now and did not in {@code before}. */
     static void onTopicsChanged(
             Group group, GroupTopics before, GroupContext context, DecisionBuilder builder, EventTime now) {
-        commitFrom(before::partitionCount, group, context, builder, now);
+        commitFrom(before::completePartitionCount, group, context, builder, now);
     }
 
     /** Handles the partitions that were created while the group had no coordinator. */
@@ -62,8 +63,8 @@ final class NewPartitionOffsets {
         StoredOffset start = new StoredOffset(0, OptionalInt.empty(), "", now.wallMs(), 0);
         for (TopicId topic : consumedTopics(group, context)) {
             int first = firstNew.applyAsInt(topic);
-            int count = context.topics().partitionCount(topic);
-            if (first >= count || getsOffsetsElsewhere(group, topic, context)) {
+            int count = context.topics().completePartitionCount(topic);
+            if (first >= count || getsOffsetsElsewhere(group, topic, first, context)) {
                 continue;
             }
             for (int number = first; number < count; number++) {
@@ -81,10 +82,12 @@ final class NewPartitionOffsets {
         storeCounts(group, context, builder);
     }
 
-    /** Whether offset 0 would take the place of a checkpoint's offset, or of one that a mirror copies. */
-    private static boolean getsOffsetsElsewhere(Group group, TopicId id, GroupContext context) {
+    /** A mirror copies an idle group's offsets, and a restore leaves one with exactly those of the checkpoint. */
+    private static boolean getsOffsetsElsewhere(Group group, TopicId id, int firstNew, GroupContext context) {
         TopicImage topic = context.topics().withId(id).orElseThrow();
-        return topic.isRestoring()
+        return (firstNew == 0
+                        && topic.restore().isPresent()
+                        && !subscribedTopics(group, context).contains(id))
                 || (topic.isMirrored()
                         && !subscribedTopics(group, context).contains(id)
                         && group.offsetsOf(id).values().stream().allMatch(StoredOffset::copied));
@@ -148,7 +151,7 @@ final class NewPartitionOffsets {
 
     private static SortedMap<TopicId, Integer> counts(Set<TopicId> topics, GroupContext context) {
         SortedMap<TopicId, Integer> counts = new TreeMap<>();
-        topics.forEach(topic -> counts.put(topic, context.topics().partitionCount(topic)));
+        topics.forEach(topic -> counts.put(topic, context.topics().completePartitionCount(topic)));
         return counts;
     }
 

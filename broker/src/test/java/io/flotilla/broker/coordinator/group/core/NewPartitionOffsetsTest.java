@@ -9,12 +9,14 @@ import com.google.protobuf.ByteString;
 import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.CopiedOffset;
+import io.flotilla.proto.internal.v1.SavedOffset;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The topic "orders" starts with three partitions; -1 stands for no committed offset. */
@@ -209,6 +211,48 @@ class NewPartitionOffsetsTest extends ClassicClients {
         group.failOver();
 
         assertThat(committed("orders", 5)).containsExactly(7L, -1L, -1L, -1L, 0L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void aRestoredTopicStartsAtZeroWhereItsRestoreGaveNoOffset(boolean beginsInFailover, boolean endsInFailover) {
+        joinedAsClassic("refunds");
+        group.topics.create("refunds", 2).restore("refunds", false);
+        learnsOfTopics(beginsInFailover);
+        restoresOffset7("refunds");
+        group.topics.restore("refunds", true);
+        learnsOfTopics(endsInFailover);
+
+        assertThat(committed("refunds", 2)).containsExactly(7L, 0L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aGroupThatSubscribesDuringARestoreStartsAtZero(boolean inFailover) {
+        group.topics.create("refunds", 2).restore("refunds", false);
+        group.topicsChanged().joins("a", "refunds");
+        group.settle().topics.restore("refunds", true);
+        learnsOfTopics(inFailover);
+
+        assertThat(committed("refunds", 2)).containsOnly(0L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aGroupThatIsNotSubscribedGetsOnlyTheRestoredOffsets(boolean inFailover) {
+        group.topics.create("refunds", 2).restore("refunds", false);
+        group.topicsChanged();
+        restoresOffset7("refunds");
+        group.topics.restore("refunds", true);
+        learnsOfTopics(inFailover).topics.extend("refunds", 3);
+        learnsOfTopics(inFailover);
+
+        assertThat(committed("refunds", 3)).containsExactly(7L, -1L, 0L);
+    }
+
+    private void restoresOffset7(String topic) {
+        var saved = List.of(SavedOffset.newBuilder().setOffset(7).build());
+        group.apply(group.core().restore(GROUP, group.topics.id(topic), saved, group.now()));
     }
 
     @Test
