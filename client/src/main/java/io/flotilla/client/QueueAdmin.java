@@ -1,8 +1,10 @@
 package io.flotilla.client;
 
 import io.flotilla.client.internal.rpc.AdminCalls;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.proto.v1.AlterQueueRequest;
 import io.flotilla.proto.v1.CancelJobRequest;
@@ -145,7 +147,18 @@ public final class QueueAdmin {
             var added = request.addChangesBuilder().setKey(change.key());
             change.value().ifPresent(added::setValue);
         }
-        calls.call(QueuesServiceGrpc.getAlterQueueMethod(), request.build());
+        try {
+            calls.call(QueuesServiceGrpc.getAlterQueueMethod(), request.build());
+        } catch (FlotillaException e) {
+            // Only the text identifies a broker of 1.1.0, and the caller may lack the permission to read the level.
+            throw e.error().message().contains("unknown group config '" + PAUSED + "'")
+                    ? FlotillaError.notApplied(
+                                    ErrorCode.UNSUPPORTED_VERSION,
+                                    "pausing a queue needs feature level " + FeatureRange.BOUND_QUEUES
+                                            + "; upgrade all nodes, then run 'flotilla features --upgrade'")
+                            .exception()
+                    : e;
+        }
     }
 
     /** Stops the delivery of jobs. Until it is resumed, a job that fails does not use up an attempt. */

@@ -69,6 +69,12 @@ public final class FeaturesCommand implements Callable<Integer> {
                 int before = admin.describeFeatures().level();
                 int now = admin.upgradeFeatures(level);
                 spec.commandLine().getOut().println("the cluster runs at feature level " + now);
+                if (level == 0 && now < FeatureRange.CURRENT.max()) {
+                    spec.commandLine()
+                            .getOut()
+                            .println("this tool's version has level " + FeatureRange.CURRENT.max()
+                                    + ", which needs upgraded nodes: upgrade all of them, then repeat this command");
+                }
                 if (before < FeatureRange.TRASH && now >= FeatureRange.TRASH) {
                     spec.commandLine().getOut().println(TRASH_OFFER);
                 }

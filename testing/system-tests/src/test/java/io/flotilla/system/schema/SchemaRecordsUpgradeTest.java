@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.flotilla.system.support.InProcessCommand;
 import io.flotilla.system.support.Release;
 import io.flotilla.system.support.TestCluster;
 import java.util.ArrayList;
@@ -82,6 +83,7 @@ class SchemaRecordsUpgradeTest {
         JsonNode deleted = http.ok("POST", "/subjects/deleted/versions", DELETED);
         http.ok("DELETE", "/subjects/deleted", "");
 
+        assertTheToolNamesTheLevelThatTheReleaseLacks();
         CLUSTER.upgrade(1);
         CLUSTER.admin()
                 .upgradeFeatures(
@@ -99,6 +101,16 @@ class SchemaRecordsUpgradeTest {
         assertAll(
                 () -> assertNormalizingProducerKeepsItsId(registered.get(2)),
                 () -> assertAnotherSubjectKeepsTheText(deleted));
+    }
+
+    private static void assertTheToolNamesTheLevelThatTheReleaseLacks() {
+        CLUSTER.admin().queues().createQueue("jobs");
+        var upgrade = InProcessCommand.run("features", CLUSTER.client(1), "--upgrade");
+        var pause = InProcessCommand.run("queues", CLUSTER.client(1), "--pause", "--queue", "jobs");
+        assertAll(
+                () -> assertThat(upgrade.code()).isZero(),
+                () -> assertThat(upgrade.output()).contains("runs at feature level 17", "has level 18"),
+                () -> assertThat(pause.output()).contains("needs feature level 18", "features --upgrade"));
     }
 
     /** Java's serializer sends the text of its generated class, which declares the entries. */
