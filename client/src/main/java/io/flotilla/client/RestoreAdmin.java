@@ -19,6 +19,7 @@ import io.flotilla.proto.v1.RestoreGroupResponse;
 import io.flotilla.proto.v1.RestoreServiceGrpc;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.TopicRef;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -43,6 +44,15 @@ public final class RestoreAdmin {
     public Optional<Topic> describe(String topic) {
         return metadata(TopicRef.newBuilder().setName(topic)).getTopicsList().stream()
                 .findFirst();
+    }
+
+    /** The topics whose restore is incomplete, among those named; among all if none is named. */
+    public List<Topic> incomplete(List<String> topics) {
+        var request = MetadataServiceDescribeRequest.newBuilder().setMinRevision(revision.get());
+        topics.forEach(name -> request.addTopicsBuilder().setName(name));
+        return calls.describe(request.build()).getTopicsList().stream()
+                .filter(Topic::getRestoring)
+                .toList();
     }
 
     /**

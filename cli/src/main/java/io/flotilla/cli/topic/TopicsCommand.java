@@ -23,6 +23,7 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.MinIsrWarning;
 import io.flotilla.model.image.Queues;
+import io.flotilla.model.image.TrashRules;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.PrintWriter;
@@ -338,6 +339,13 @@ public final class TopicsCommand implements Callable<Integer> {
         }
     }
 
+    private void warnOfRestore(Topic restored) {
+        boolean fromTrash = restored.getRestoredFrom().getCheckpoint().startsWith(TrashRules.SOURCE_PREFIX);
+        err().println("Topic " + restored.getName() + " is incomplete and read-only: wait for 'flotilla "
+                + (fromTrash ? "trash --restore" : "backup restore-topic")
+                + "', repeat that command if it was interrupted, or delete the topic to cancel it.");
+    }
+
     private int describe(Admin admin) throws JsonProcessingException, CommandFailure {
         Predicate<String> shown = shown(admin);
         List<String> names = topic == null ? List.of() : selected(admin);
@@ -347,12 +355,7 @@ public final class TopicsCommand implements Callable<Integer> {
         }
         Collection<TopicDescription> topics = (topic == null ? admin.describeTopics() : admin.describeTopics(names))
                 .values().stream().filter(each -> shown.test(each.name())).toList();
-        for (String name : names) {
-            if (admin.restores().describe(name).filter(Topic::getRestoring).isPresent()) {
-                err().println("Topic " + name
-                        + " is incomplete and read-only until flotilla backup restore-topic completes.");
-            }
-        }
+        admin.restores().incomplete(names).forEach(this::warnOfRestore);
         if (underReplicated || unavailable || underMinIsr || atMinIsr) {
             List<Row> rows = rows(topics);
             if (underMinIsr || atMinIsr) {

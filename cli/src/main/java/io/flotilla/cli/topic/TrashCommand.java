@@ -167,6 +167,13 @@ public final class TrashCommand implements Callable<Integer> {
         List<String> omissions = new TrashRestorer(admin, new SystemClock(), this::say)
                 .run(name, Optional.ofNullable(topicId), causes, target);
         omissions.forEach(line -> say("Not restored: " + line));
+        if (target.equals(name)) {
+            say("Groups have no offsets for it, unless they are subscribed to it now. With their default"
+                    + " auto.offset.reset=latest, Kafka's consumers will therefore skip the restored records. To have a"
+                    + " group read them all, also those that it had processed, stop its consumers and run:");
+            say("  flotilla consumer-groups " + cluster.asArguments() + " --reset-offsets --group GROUP --topic=" + name
+                    + " --to-earliest --execute");
+        }
         if (!omissions.isEmpty()) {
             throw new CommandFailure("topic '" + target + "' may lack records; see the lines above. If a broker was"
                     + " down, restore again under another name once it is back");

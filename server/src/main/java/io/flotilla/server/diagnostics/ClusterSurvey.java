@@ -127,6 +127,11 @@ record ClusterSurvey(
         }
         for (TopicImage topic : image.topics().byName().values()) {
             checkPartitions(topic, findings);
+            if (topic.isRestoring()) { // only a note, because the metadata does not show whether the command still runs
+                findings.add(
+                        Problem.RESTORE_INCOMPLETE,
+                        topic.readOnlyError().orElseThrow().message());
+            }
         }
         checkReplicationFactors(findings);
         checkPauses(findings);

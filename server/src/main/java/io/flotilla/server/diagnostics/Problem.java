@@ -260,6 +260,12 @@ public enum Problem {
             "share groups of # broker(s) not checked for failed records",
             "Repeat this in a few seconds",
             "monitoring.md#stuck-dead-letters"),
+    RESTORE_INCOMPLETE(
+            Check.REPLICAS,
+            HEALTH_STATUS_HEALTHY,
+            "# topic(s) with an incomplete restore",
+            "Such a topic lacks records, and its consumer groups wait",
+            "restore-topic.md#while-it-runs"),
     FEW_REPLICAS_BY_CHOICE(
             Check.REPLICAS,
             HEALTH_STATUS_HEALTHY,

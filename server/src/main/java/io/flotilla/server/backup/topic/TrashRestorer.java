@@ -110,6 +110,7 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
                 .collect(Collectors.toSet());
         long records = copy(last, as, partitions, space, listing.failures().keySet());
         describeResult(last, as, records, partitions.size(), suffered);
+        warnOfLateStarts(partitions);
         List<String> undone = entries.stream()
                 .map(found -> TrashContents.nameOf(found.entry().getCause()))
                 .distinct()
@@ -119,6 +120,18 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
             notes.accept("It has the records of all of " + undone + "; to undo only some, restore with --cause.");
         }
         return withOmissions(omissions, as, partitions);
+    }
+
+    /** The coordinator gives a subscribed group offset 0, because it does not know where a log starts. */
+    private void warnOfLateStarts(List<TrashedPartition> partitions) {
+        List<Integer> late = partitions.stream()
+                .filter(partition -> partition.start() > 0 && !partition.kept().isEmpty())
+                .map(TrashedPartition::number)
+                .toList();
+        if (!late.isEmpty()) {
+            notes.accept("Warning: the partitions " + ErrorMessages.excerpt(late.toString()) + " start above offset 0,"
+                    + " so with auto.offset.reset=latest even a subscribed group skips their records.");
+        }
     }
 
     private static List<String> withOmissions(List<String> general, String topic, List<TrashedPartition> partitions) {
@@ -283,7 +296,7 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
     /** @param causes of all the topic's removals, also those that are not undone */
     private void describeResult(TrashedTopic topic, String as, long records, int partitions, Set<TrashCause> causes) {
         notes.accept("Restored " + records + " records in " + partitions + " partitions as topic " + as
-                + ", at their original offsets. It is writable. No group has offsets or share state for it.");
+                + ", at their original offsets. It is writable. No offsets or share state were restored.");
         new ValidationCheck(admin, notes).run(as, configs(topic, false));
         describeConfigs(configs(topic, true), causes);
         describeBoundQueues(as);

@@ -151,7 +151,7 @@ class TrashInventoryTest {
         Command restore = Command.run(
                 "trash", "--bootstrap-server", nodes.address(1), "--restore", topic, "--cause", "topic-deletion");
         assertThat(restore.code()).as("%s", restore.output()).isZero();
-        assertThat(restore.output()).contains("No group has offsets or share state");
+        assertThat(restore.output()).contains("No offsets or share state were restored");
         return restore.output();
     }
 

@@ -32,6 +32,7 @@ import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.ReceivedRecord;
 import io.flotilla.proto.v1.RestoreBatchesRequest;
 import io.flotilla.proto.v1.StreamServiceGrpc;
+import io.flotilla.system.support.Command;
 import io.flotilla.system.support.RemoteFixture;
 import io.flotilla.system.support.StubQueue;
 import io.flotilla.testkit.internal.Await;
@@ -331,7 +332,10 @@ class TopicRestoreTest {
                     .setOut(new PrintWriter(output))
                     .setErr(new PrintWriter(output, true))
                     .execute("topics", "--bootstrap-server", site.cluster.address(1), "--describe", "--topic", "mail");
-            assertThat(output.toString()).contains("Topic mail is incomplete");
+            assertThat(output.toString()).contains("Topic mail is incomplete", "backup restore-topic");
+            assertThat(Command.run("cluster", "health", "--bootstrap-server", site.cluster.address(1))
+                            .output())
+                    .contains("note: 1 topic with an incomplete restore", "topic 'mail'", "backup restore-topic");
             assertThatThrownBy(() -> send("mail", "early")).hasMessageContaining("read-only until its restore");
             assertThat(fails(site.restore("orders", "--as", "mail"))).contains("is being restored", "delete the topic");
             commit("moved", "mail", 2);

@@ -5,6 +5,7 @@ import static io.flotilla.system.recovery.BackupTool.succeeds;
 import static io.flotilla.system.recovery.TopicRestoreFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import com.google.common.util.concurrent.Futures;
 import io.flotilla.client.ConfigChange;
@@ -29,6 +30,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -148,7 +151,9 @@ class TrashTest {
                 "every replica has kept them", TIMEOUT, () -> entries("aged").size() == 3);
         assertThat(succeeds(trash("--list", "--topic", "aged"))).contains("retention-change");
         assertThat(succeeds(trash("--restore", "aged", "--as", "aged-back")))
-                .contains("original had {retention.ms=7 (may be the mistake)}", "Do not set that value again");
+                .contains("original had {retention.ms=7 (may be the mistake)}", "Do not set that value again")
+                .contains("partitions [0] start above offset 0")
+                .doesNotContain("--reset-offsets");
         assertThat(site.read("aged-back").get(0)).isEqualTo("partition 0 from 1 to 3");
         assertThat(values("aged-back")).containsExactly("older", "newer");
 
@@ -287,7 +292,48 @@ class TrashTest {
         assertThatThrownBy(() -> killed.run("resumed", Optional.empty(), Set.of(), "resumed"))
                 .hasMessage("killed");
 
+        String remedy = "'flotilla trash --restore', repeat that command if it was interrupted, or delete the topic";
+        assertAll(
+                () -> assertThat(flotilla("cluster health").output()).contains("note: 1 topic with", "resumed", remedy),
+                () -> assertThat(succeeds(flotilla("topics --describe --topic resumed")))
+                        .contains(remedy),
+                () -> assertThat(succeeds(flotilla("topics --describe"))).contains(remedy));
+
         assertThat(succeeds(trash("--restore", "resumed"))).contains("Restored 2 records");
+        assertThat(flotilla("cluster health").output()).doesNotContain(remedy);
+        assertThat(succeeds(flotilla("topics --describe"))).doesNotContain(remedy);
+    }
+
+    @Test
+    void subscribedGroupReadsTheRestoredRecordsAndAnotherGetsTheCommandForThat() throws Exception {
+        create("pay", 1, 3, Map.of());
+        send("pay", 0, "a", "b");
+        List<String> read = new ArrayList<>();
+        String output;
+        try (var consumer = site.consumer(Map.of("group.id", "running", "metadata.max.age.ms", "100"))) {
+            BiConsumer<String, BooleanSupplier> pollUntil = (what, done) -> Await.until(what, TIMEOUT, () -> {
+                consumer.poll(Duration.ofMillis(100)).forEach(record -> read.add(record.value()));
+                return done.getAsBoolean();
+            });
+            consumer.subscribe(List.of("pay"));
+            pollUntil.accept("it is assigned", () -> !consumer.assignment().isEmpty());
+            delete("pay");
+            pollUntil.accept("it is revoked", () -> consumer.assignment().isEmpty());
+
+            output = succeeds(trash("--restore", "pay"));
+
+            pollUntil.accept(
+                    "it is at the end",
+                    () -> consumer.assignment().stream().anyMatch(partition -> consumer.position(partition) == 2));
+        }
+        assertAll(
+                () -> assertThat(read).containsExactly("a", "b"),
+                () -> assertThat(output).contains("skip the restored records").doesNotContain("offset 0"));
+        String command = output.lines().toList().getLast().strip();
+        assertThat(command).startsWith("flotilla consumer-groups");
+        succeeds(Command.run(
+                command.replace("flotilla ", "").replace("GROUP", "idle").split(" ", -1)));
+        assertThat(site.offsets("idle")).containsEntry("pay-0", "0");
     }
 
     @Test
@@ -432,7 +478,11 @@ class TrashTest {
     }
 
     private static Command queues(String options) {
-        return Command.run(("queues --bootstrap-server " + site.cluster.address(2) + " " + options).split(" ", -1));
+        return flotilla("queues " + options);
+    }
+
+    private static Command flotilla(String command) {
+        return Command.run((command + " --bootstrap-server " + site.cluster.address(2)).split(" ", -1));
     }
 
     private static List<TrashAdmin.Entry> entries(String topic) {
