@@ -2137,7 +2137,7 @@ components:
         partitions: {type: integer, description: By default num.partitions.}
         replication_factor: {type: integer, description: By default default.replication.factor.}
         configs: {type: object, additionalProperties: {type: string}}
-        adopt: {type: boolean, description: Turns the records of an existing topic into jobs.}
+        adopt: {type: boolean, description: Turns the records of an existing topic into jobs and those of NAME.dlq into dead letters.}
         source: {type: string, description: Binds the queue to this topic. Its new records are jobs too.}
         filter: {type: string, description: Selects the records of the source.}
         from_beginning: {type: boolean, description: Also takes the records that the source already has.}

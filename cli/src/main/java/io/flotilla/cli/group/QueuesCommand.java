@@ -129,7 +129,7 @@ public final class QueuesCommand implements Callable<Integer> {
     @Option(names = "--dead-letters", description = "with --purge or --cancel: remove dead letters instead of jobs")
     private boolean deadLetters;
 
-    @Option(names = "--adopt", description = "with --create: turn the records of an existing topic into jobs")
+    @Option(names = "--adopt", description = "with --create: adopt the existing topics NAME and NAME.dlq")
     private boolean adopt;
 
     @Option(

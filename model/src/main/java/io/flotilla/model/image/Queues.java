@@ -3,6 +3,7 @@ package io.flotilla.model.image;
 import io.flotilla.model.call.CallContext;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * A queue is a topic that is retained for the share group of the same name. So is its dead-letter topic. The group of a
@@ -41,6 +42,20 @@ public final class Queues {
     /** The name of a queue's dead-letter topic, and of the share group that it is retained for. */
     public static String deadLetters(String queue) {
         return queue + DEAD_LETTER_SUFFIX;
+    }
+
+    /** The inverse of {@link #deadLetters}; empty for any other name. */
+    public static Optional<String> ownerOfDeadLetters(String topic) {
+        return isDeadLetterName(topic)
+                ? Optional.of(topic.substring(0, topic.length() - DEAD_LETTER_SUFFIX.length()))
+                : Optional.empty();
+    }
+
+    /** What to tell the user if a plain topic has the name of the queue's dead-letter topic. */
+    public static String adoptionAdvice(String queue) {
+        return "topic '" + deadLetters(queue) + "' exists, and does not belong to a queue, so its records are not"
+                + " counted or redriven as dead letters; to adopt it, run flotilla queues --create --adopt --queue "
+                + queue;
     }
 
     /** The name of the topic that the group's queue is bound to; empty if there is none. It need not exist. */

@@ -160,6 +160,9 @@ public final class QueueAdminApi {
         }
         depth(topics, jobs).ifPresentOrElse(queue::setDepth, queue::clearOldestAgeMs);
         call.deadLetterTopic().ifPresent(found -> depth(List.of(found), letters).ifPresent(queue::setDeadLetters));
+        if (call.plainDeadLetterTopic().isPresent()) {
+            queue.addWarnings(Queues.adoptionAdvice(call.name()));
+        }
         if (call.image().shareGroupConfig(topic.name()).deadLetterTopic().isEmpty()) {
             queue.addWarnings(
                     "failed jobs stay in the queue; repeat flotilla queues --create to add a dead-letter topic");

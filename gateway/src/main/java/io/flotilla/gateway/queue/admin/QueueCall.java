@@ -130,11 +130,19 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
         return image().topics().named(deadLetters()).filter(Queues::isDeadLetterTopic);
     }
 
+    /** A topic that has the name of the dead-letter topic, but does not belong to a queue. */
+    Optional<TopicImage> plainDeadLetterTopic() {
+        return image().topics().named(deadLetters()).filter(topic -> !Queues.isDeadLetterTopic(topic));
+    }
+
     TopicImage requireDeadLetterTopic() {
         return deadLetterTopic()
                 .orElseThrow(() -> error(
                         ErrorCode.RESOURCE_NOT_FOUND,
-                        "queue '" + name + "' has no dead-letter topic; repeat flotilla queues --create to add it"));
+                        plainDeadLetterTopic().isPresent()
+                                ? Queues.adoptionAdvice(name)
+                                : "queue '" + name
+                                        + "' has no dead-letter topic; repeat flotilla queues --create to add it"));
     }
 
     ControlLoop loop() {

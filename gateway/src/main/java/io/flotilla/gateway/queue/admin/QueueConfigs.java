@@ -131,6 +131,13 @@ public final class QueueConfigs {
         return FIXED.contains(key);
     }
 
+    /** Without these, a topic would reject dead letters, or compact them. */
+    static boolean isNeededByDeadLetters(String key) {
+        return key.equals(OPT_IN)
+                || key.equals(TopicConfigKey.MAX_MESSAGE_BYTES.key())
+                || key.equals(TopicConfigKey.CLEANUP_POLICY.key());
+    }
+
     static boolean isOfBothTopics(String key) {
         return OF_BOTH_TOPICS.contains(key);
     }

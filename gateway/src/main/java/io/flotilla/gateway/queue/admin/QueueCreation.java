@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
  * Creates the parts that a queue lacks. The queue's topic follows the dead-letter topic and the group's configs, so
@@ -76,11 +77,11 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
 
     private void checkMetadata(MetadataImage image) {
         Optional<TopicImage> topic = image.topics().named(call.name());
-        Optional<TopicImage> letters = image.topics().named(call.deadLetters());
         binding().ifPresent(binding -> binding.checkMetadata(image));
         adoption().ifPresent(TopicAdoption::checkMetadata);
-        if (letters.isPresent() && !Queues.isDeadLetterTopic(letters.get())) {
-            throw taken("topic '" + call.deadLetters() + "' exists, and does not belong to a queue");
+        if (!request.getAdopt() && call.plainDeadLetterTopic().isPresent()) {
+            String advice = Queues.adoptionAdvice(call.name()) + " (adopt in the API)";
+            throw QueueCall.error(ErrorCode.TOPIC_ALREADY_EXISTS, advice + ", or give the queue another name");
         }
         checkGroupConfigs(image, topic);
         topic.filter(Queues::isQueue).ifPresent(existing -> checkSettings(existing, image));
@@ -201,14 +202,30 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
                 .build();
         return call.alterConfigs(existing.filter(Queues::isQueue).isPresent() ? List.of() : List.of(trial), true)
                 .thenCompose(valid -> createIfAbsent(binding().isPresent() ? unlisted : jobs, true))
-                .thenCompose(valid -> createIfAbsent(letters, false))
-                .thenCompose(first -> QueueCall.partlyApplied(binding()
+                .thenCompose(valid -> createOrAdoptLetters(letters))
+                .thenCompose(ofLetters -> QueueCall.partlyApplied(binding()
                         .map(QueueBinding::start)
                         .orElseGet(() -> CompletableFuture.completedFuture(List.of()))
                         .thenCompose(warnings -> createJobs(jobs, ofGroup, existing.isPresent())
                                 .thenApply(response -> response.toBuilder()
                                         .addAllWarnings(warnings)
+                                        .mergeFrom(ofLetters)
                                         .build()))));
+    }
+
+    /** Returns what the response says about the dead-letter topic. */
+    private CompletableFuture<CreateQueueResponse> createOrAdoptLetters(NewTopic letters) {
+        Optional<TopicImage> plain = call.plainDeadLetterTopic().filter(topic -> request.getAdopt());
+        if (plain.isEmpty()) {
+            return createIfAbsent(letters, false).thenApply(created -> CreateQueueResponse.getDefaultInstance());
+        }
+        var adoption = CreateQueueRequest.newBuilder()
+                .setAdopt(true)
+                .putAllConfigs(Maps.filterKeys(
+                        letters.getConfigsMap(),
+                        key -> QueueConfigs.isNeededByDeadLetters(key)
+                                || (QueueConfigs.isOfBothTopics(key) && request.containsConfigs(key))));
+        return adopt(new TopicAdoption(call, groups, adoption.build(), plain.get()));
     }
 
     private CompletableFuture<CreateQueueResponse> createJobs(
@@ -220,7 +237,8 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
                                 .setCreated(true)
                                 .build())
                         : adoptIfNeeded())
-                .thenCompose(response -> finish(existed).thenApply(finished -> withMinIsrWarning(response)));
+                .thenCompose(response ->
+                        finish(existed || request.getAdopt()).thenApply(finished -> withMinIsrWarning(response)));
     }
 
     private CreateQueueResponse withMinIsrWarning(CreateQueueResponse response) {
@@ -244,9 +262,9 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
     private CompletableFuture<CreateQueueResponse> adopt(TopicAdoption adoption) {
         return adoption.check()
                 .thenCompose(checked -> adoption.apply())
-                .thenCompose(applied -> call.stored(call.name()))
+                .thenCompose(applied -> call.stored(adoption.topic().name()))
                 .thenApply(group -> CreateQueueResponse.newBuilder()
-                        .setCreated(true)
+                        .setCreated(!adoption.isOfDeadLetters())
                         .setAdopted(true)
                         .addAllWarnings(adoption.warnings(group))
                         .build());
@@ -273,15 +291,15 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
         });
     }
 
-    /** @param existed whether the topic may have deleted records, which must not count as lost jobs */
+    /** @param existed whether the topics may have deleted records, which must not count as lost jobs */
     private CompletableFuture<Void> finish(boolean existed) {
         return call.topic().thenCompose(topic -> {
             checkMetadata(call.image()); // a concurrent request may have won
-            return CompletableFuture.allOf(
-                    existed
-                            ? call.logStarts(topic).thenCompose(starts -> call.createSharePartitions(topic, starts))
-                            : call.createSharePartitions(topic),
-                    call.createSharePartitions(call.requireDeadLetterTopic()));
+            return CompletableFuture.allOf(Stream.of(topic, call.requireDeadLetterTopic())
+                    .map(each -> existed
+                            ? call.logStarts(each).thenCompose(starts -> call.createSharePartitions(each, starts))
+                            : call.createSharePartitions(each))
+                    .toArray(CompletableFuture<?>[]::new));
         });
     }
 

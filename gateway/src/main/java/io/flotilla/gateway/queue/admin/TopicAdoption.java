@@ -29,11 +29,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * The steps of a {@link QueueCreation} for a topic that exists, and is not a queue yet. The topic keeps its retention,
- * since it may have readers that no coordinator knows. It gets no size limit, which it might already exceed.
+ * The steps of a {@link QueueCreation} for a job or dead-letter topic that exists, and is not the queue's yet. The
+ * topic keeps its retention, since it may have readers that no coordinator knows. It gets no size limit, which it might
+ * already exceed.
  */
 record TopicAdoption(QueueCall call, GroupApi groups, CreateQueueRequest request, TopicImage topic) {
     private static final int CONCURRENT_GROUPS = 100;
+
+    boolean isOfDeadLetters() {
+        return topic.name().equals(call.deadLetters());
+    }
 
     /** Throws if the metadata alone rules the adoption out. */
     void checkMetadata() {
@@ -43,6 +48,9 @@ record TopicAdoption(QueueCall call, GroupApi groups, CreateQueueRequest request
                     "topic '" + topic.name() + "' is internal; give the queue another name");
         } else if (!request.getAdopt() && !topic.autoCreated()) {
             throw needsConsent("exists, and is not a queue");
+        }
+        if (isOfDeadLetters()) {
+            checkNoOtherOwners();
         }
         topic.requireWritable();
         call.require(AclOperation.ALTER_CONFIGS, Resource.topic(topic.name()));
@@ -65,11 +73,26 @@ record TopicAdoption(QueueCall call, GroupApi groups, CreateQueueRequest request
                 request.getConfigsOrDefault(policy.key(), policy.valueIn(topic.effectiveConfigs())));
     }
 
-    /** Changes nothing. */
+    /** The queue would redrive another group's dead letters as its own jobs, and delete the topic with itself. */
+    private void checkNoOtherOwners() {
+        for (String group : Queues.retainingGroups(topic.configs())) {
+            if (!group.equals(topic.name())) {
+                throw usedBy("is retained for", group);
+            }
+        }
+        call.image().groupConfigs().forEach((group, configs) -> {
+            if (!group.equals(call.name()) && topic.name().equals(configs.get(QueueConfigs.DEAD_LETTER_TOPIC))) {
+                throw usedBy("has the dead letters of", group);
+            }
+        });
+    }
+
+    /** Changes nothing. The consent to adopt a queue's topic does not cover the readers of its dead-letter topic. */
     CompletableFuture<Void> check() {
         checkMetadata();
         return call.alterConfigs(List.of(alteration()), true)
-                .thenCompose(valid -> request.getAdopt() ? QueueCall.done() : checkNoOtherReaders());
+                .thenCompose(
+                        valid -> request.getAdopt() && !isOfDeadLetters() ? QueueCall.done() : checkNoOtherReaders());
     }
 
     /** The change of the configs comes last, because it makes the topic a queue. */
@@ -96,6 +119,10 @@ record TopicAdoption(QueueCall call, GroupApi groups, CreateQueueRequest request
     /** How the adopted queue differs from a new one. */
     List<String> warnings(StoredShareGroup group) {
         List<String> warnings = new ArrayList<>();
+        if (isOfDeadLetters()) {
+            warnings.add("the records of topic '" + topic.name() + "' are now dead letters, even those that were"
+                    + " redriven before; the topic keeps its retention, which flotilla configs --alter changes");
+        }
         if (group.getPartitionsList().stream()
                 .anyMatch(each -> each.getNext().getOffset() > each.getScanned().getDepth())) {
             long dropped = group.getPartitionsList().stream()
@@ -108,7 +135,9 @@ record TopicAdoption(QueueCall call, GroupApi groups, CreateQueueRequest request
                             : "; it has dropped " + dropped + " failed jobs, which another group can still read"));
         }
         String limit = TopicConfigKey.PARTITION_MAX_BYTES.key();
-        if (!request.containsConfigs(limit) && !topic.configs().containsKey(limit)) {
+        if (!isOfDeadLetters()
+                && !request.containsConfigs(limit)
+                && !topic.configs().containsKey(limit)) {
             warnings.add("the topic has no size limit, and now keeps every unfinished job; " + limit
                     + " limits it, but deletes finished jobs even if other groups have not read them");
         }
@@ -167,7 +196,7 @@ record TopicAdoption(QueueCall call, GroupApi groups, CreateQueueRequest request
                                         .anyMatch(member -> member.getSubscription()
                                                 .getTopicsList()
                                                 .contains(topic.name()))) {
-                            throw readBy(group.getGroup());
+                            throw usedBy("is read by", group.getGroup());
                         }
                     }
                 });
@@ -178,17 +207,24 @@ record TopicAdoption(QueueCall call, GroupApi groups, CreateQueueRequest request
                 .filter(group -> !group.equals(topic.name()))
                 .map(group -> call.startOffsets(group).thenAccept(starts -> {
                     if (starts.keySet().stream().anyMatch(id -> id.topic().equals(topic.id()))) {
-                        throw readBy(group);
+                        throw usedBy("is read by", group);
                     }
                 }))
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    private FlotillaException readBy(String group) {
-        return needsConsent("exists, and is read by "
+    private FlotillaException usedBy(String use, String group) {
+        String reason = "exists, and " + use + " "
                 + (call.allows(AclOperation.DESCRIBE, Resource.group(group))
                         ? "group '" + group + "'"
-                        : "another group"));
+                        : "another group");
+        return isOfDeadLetters()
+                ? QueueCall.error(
+                        ErrorCode.TOPIC_ALREADY_EXISTS,
+                        "topic '" + topic.name() + "' " + reason + ", so the queue could delete records that the group"
+                                + " needs; remove the group's offsets or the config that links it to the topic, or"
+                                + " give the queue another name")
+                : needsConsent(reason);
     }
 
     private FlotillaException needsConsent(String reason) {

@@ -1,8 +1,8 @@
 package io.flotilla.server.backup.topic;
 
-import com.google.common.base.Joiner;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TrashRules;
 import io.flotilla.server.backup.BucketBackup;
 import io.flotilla.server.backup.BucketBackup.Entry;
 import io.flotilla.server.backup.BucketBackup.Loaded;
@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Collectors;
 
 /** Chooses the checkpoint from which a topic is restored. One thread; methods block. */
 final class CheckpointChoice {
@@ -49,7 +50,7 @@ final class CheckpointChoice {
         if (selector.isPresent() && find(selected).topic().isPresent()) {
             return selected;
         }
-        List<Entry> last = lastOfEachTopic(selector.isPresent() ? newestLike(selected) : selected);
+        List<Version> last = lastOfEachTopic(selector.isPresent() ? newestLike(selected) : selected);
         if (last.isEmpty()) {
             throw new IOException(
                     "no checkpoint has a complete topic '" + ErrorMessages.excerpt(name) + "'; checkpoint "
@@ -63,7 +64,7 @@ final class CheckpointChoice {
                     + " created it again after its deletion. Give --checkpoint the last id of the right one: "
                     + describe(last));
         }
-        return bucket.load(last.get(0));
+        return bucket.load(last.get(0).entry());
     }
 
     private Loaded newestLike(Loaded selected) {
@@ -72,8 +73,13 @@ final class CheckpointChoice {
                 .reduce(selected.entry(), (earlier, later) -> later));
     }
 
-    private static String describe(List<Entry> entries) {
-        return Joiner.on(", ").join(entries);
+    private static String describe(List<Version> versions) {
+        return versions.stream()
+                .map(version -> version.entry()
+                        + (version.topic().filter(TrashRules::isFromTrash).isPresent()
+                                ? " (restored from the trash, so without the original's group offsets and queue state)"
+                                : ""))
+                .collect(Collectors.joining(", "));
     }
 
     private static String names(Loaded saved) {
@@ -86,8 +92,11 @@ final class CheckpointChoice {
                 : names.size() + " topics, starting with " + names.subList(0, NAMES_LISTED_MAX);
     }
 
-    /** Oldest first. Leaves out a topic that a later one was restored from. */
-    private List<Entry> lastOfEachTopic(Loaded newest) {
+    /**
+     * Oldest first. Leaves out a topic that a later one was restored from, unless that came from the trash, which has
+     * no group state.
+     */
+    private List<Version> lastOfEachTopic(Loaded newest) {
         List<Entry> history = new ArrayList<>(bucket.list().stream()
                 .filter(entry -> entry.keys().equals(newest.entry().keys())
                         ? entry.key().number() < newest.entry().key().number()
@@ -99,11 +108,13 @@ final class CheckpointChoice {
         history.add(newest.entry());
         SortedMap<Integer, Version> versions = new TreeMap<>(Map.of(history.size() - 1, find(newest)));
         bisect(history, versions, 0, history.size() - 1);
-        Map<TopicId, Entry> last = new LinkedHashMap<>();
+        Map<TopicId, Version> last = new LinkedHashMap<>();
         for (Version version : versions.values()) {
             version.topic().ifPresent(topic -> {
-                topic.restore().ifPresent(restore -> last.remove(restore.sourceId()));
-                last.put(topic.id(), version.entry());
+                if (!TrashRules.isFromTrash(topic)) {
+                    topic.restore().ifPresent(restore -> last.remove(restore.sourceId()));
+                }
+                last.put(topic.id(), version);
             });
         }
         return List.copyOf(last.values());

@@ -316,6 +316,7 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
         }
         notes.accept("Restored topic " + request.as() + ", with " + partitions.size() + " partitions. It is writable.");
         new ValidationCheck(admin, notes).run(request.as(), configs);
+        new TrashCheck(admin, notes).run(topic.image(), partitions);
     }
 
     /** Throws if a skipped group is unknown. Returns those that a queue's dead-letter topic has. */
@@ -489,7 +490,22 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
                 restore(request, interrupted(request, existing.get()), true, begun);
             } else {
                 unpin(request);
+                Queues.ownerOfDeadLetters(name).ifPresent(this::checkDeadLetterTopic);
             }
+        }
+    }
+
+    /** The trash, for one, restores a dead-letter topic as a plain topic. */
+    private void checkDeadLetterTopic(String queue) {
+        String name = Queues.deadLetters(queue);
+        try {
+            if (!BindingRestore.retainingGroups(admin, name).contains(name)) {
+                notes.accept("Warning: " + Queues.adoptionAdvice(queue)
+                        + " after this restore. The checkpoint's dead letters are not restored.");
+            }
+        } catch (FlotillaException e) {
+            notes.accept("Warning: cannot tell whether the existing topic '" + name + "' belongs to the queue ("
+                    + e.error().message() + "); see flotilla queues --describe.");
         }
     }
 

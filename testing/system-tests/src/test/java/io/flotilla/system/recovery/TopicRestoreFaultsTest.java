@@ -74,7 +74,8 @@ class TopicRestoreFaultsTest {
 
             assertThat(fails(site.restore("offline", "--as", "copy")))
                     .contains("stale logs of [offline-0 as of", "give --checkpoint");
-            succeeds(site.restore("online", "--as", "other"));
+            assertThat(succeeds(site.restore("online", "--as", "other")))
+                    .contains("cannot tell whether the trash has later records of topic online on broker 3");
             assertThat(succeeds(site.restore("offline", "--as", "copy", "--checkpoint", partial)))
                     .contains("Stale: offline-0");
             assertThat(site.read("copy")).isEqualTo(records);

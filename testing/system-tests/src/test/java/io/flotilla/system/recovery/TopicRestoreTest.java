@@ -576,6 +576,103 @@ class TopicRestoreTest {
     }
 
     @Test
+    void deadLetterTopicFromTheTrashIsReportedAndCanBeAdopted() throws Exception {
+        succeeds(flotilla("queues --create --queue tasks"));
+        send("tasks.dlq", "expired", "dead");
+        site.kafka
+                .deleteRecords(Map.of(new TopicPartition("tasks.dlq", 0), RecordsToDelete.beforeOffset(1)))
+                .all()
+                .get();
+        site.awaitCheckpoint();
+        succeeds(flotilla("queues --delete --queue tasks"));
+        succeeds(flotilla("trash --restore tasks.dlq --cause topic-deletion"));
+        String adopt = "queues --create --adopt --queue tasks";
+
+        assertThat(List.of(
+                        succeeds(site.restore("tasks")),
+                        succeeds(flotilla("queues --describe --queue tasks")),
+                        fails(flotilla("queues --redrive --queue tasks")),
+                        fails(flotilla("queues --create --queue tasks"))))
+                .allSatisfy(output -> assertThat(output).contains("'tasks.dlq' exists", "flotilla " + adopt));
+        assertThat(succeeds(flotilla(adopt))).contains("adopted", "are now dead letters");
+
+        var queue = site.cluster.admin().queues().describeQueue("tasks");
+        assertThat(queue.deadLetters()).hasValue(1);
+        assertThat(queue.warnings()).isEmpty();
+        assertThat(site.cluster.admin().queues().redriveQueue("tasks")).isEqualTo(1);
+        assertThat(site.read("tasks")).last().asString().endsWith("=dead");
+        assertThat(succeeds(flotilla(adopt))).contains("exists").doesNotContain("dead letters");
+    }
+
+    @Test
+    void deadLetterTopicThatAnotherGroupUsesIsNotAdopted() throws Exception {
+        create("read.dlq", 1, Map.of());
+        commit("auditors", "read.dlq", 0);
+        create("kept.dlq", 1, Map.of("retention.share.groups", "keepers"));
+        create("fed.dlq", 1, Map.of("errors.deadletterqueue.group.enable", "true"));
+        alter(ConfigResource.group("feeders"), ConfigChange.set("errors.deadletterqueue.topic.name", "fed.dlq"));
+
+        Map.of("read", "auditors", "kept", "keepers", "fed", "feeders").forEach((queue, group) -> {
+            List<ConfigEntry> before = configs(queue + ".dlq");
+            assertThat(fails(flotilla("queues --create --adopt --queue " + queue)))
+                    .contains("group '" + group + "'");
+            assertThat(configs(queue + ".dlq")).isEqualTo(before);
+        });
+
+        site.kafka.deleteConsumerGroups(List.of("auditors")).all().get();
+        succeeds(flotilla("queues --create --adopt --queue read"));
+        assertThat(configs("read.dlq"))
+                .filteredOn(config -> config.source() == ConfigEntry.Source.DYNAMIC_TOPIC_CONFIG)
+                .extracting(ConfigEntry::key)
+                .contains("retention.share.groups", "errors.deadletterqueue.group.enable")
+                .doesNotContain("retention.ms", "partition.max.bytes");
+    }
+
+    @Test
+    void laterOffsetsInTheTrashAreReportedWithTheCommandThatRestoresThem() throws Exception {
+        create("clicks", 1, Map.of());
+        send("clicks", "of", "an", "earlier", "topic", "of", "that", "name");
+        site.cluster.admin().deleteTopics(List.of("clicks")).get(0).orThrow();
+        create("clicks", 1, Map.of());
+        send("clicks", "a", "b");
+        String early = site.awaitCheckpoint();
+        send("clicks", "c", "d", "e");
+        List<String> records = site.read("clicks");
+        String command = "trash --restore clicks --topic-id " + topicId("clicks") + " --as ";
+        String last = site.deleteAfterCheckpoint("clicks");
+
+        assertThat(succeeds(site.restore("clicks", "--checkpoint", early)))
+                .contains("the trash has up to 3 later offsets", "flotilla " + command);
+        assertThat(succeeds(site.restore("clicks", "--checkpoint", last, "--as", "clicks-whole")))
+                .doesNotContain("trash");
+
+        succeeds(flotilla(command + "clicks-newest"));
+        assertThat(site.read("clicks-newest")).isEqualTo(records);
+    }
+
+    @Test
+    void copyFromTheTrashDoesNotHideTheCheckpointWithTheGroupsOffsets() throws Exception {
+        create("views", 1, Map.of());
+        send("views", "a", "b");
+        commit("viewers", "views", 1);
+        site.deleteAfterCheckpoint("views");
+        succeeds(flotilla("trash --restore views"));
+        site.deleteAfterCheckpoint("views");
+
+        String refusal = fails(site.restore("views"));
+
+        assertThat(refusal).containsOnlyOnce("restored from the trash");
+        String original = refusal.replaceFirst("(?s).*the right one: (\\S+) .*", "$1");
+        succeeds(site.restore("views", "--checkpoint", original));
+        assertThat(site.offsets("viewers")).isEqualTo(Map.of("views-0", "1 note"));
+    }
+
+    private static Command flotilla(String command) {
+        String server = site.cluster.config(Map.of()).get("bootstrap.servers");
+        return Command.run((command + " --bootstrap-server " + server).split(" "));
+    }
+
+    @Test
     void shareGroupGetsItsFilterBackUnlessItHasAnother() throws Exception {
         String filter = "$value LIKE 'eu-%'";
         try (var parcels = new StubQueue(site.cluster, "parcels")) {
