@@ -290,7 +290,7 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
                     .run(groups.parts(
                             partitions.stream().map(SavedPartition::end).toList()));
         } else {
-            notes.accept("Under a new name, no group gets offsets or share state, so finished jobs would run again."
+            notes.accept("Under a new name, no offsets or share state are restored, so finished jobs would run again."
                     + (detached.isEmpty() ? "" : " The topic is not retained for the queues " + detached + "."));
         }
         admin.restores().complete(id);

@@ -148,7 +148,7 @@ class TopicRestoreTest {
             List<String> all = site.read("bills", "read_uncommitted");
 
             assertThat(succeeds(site.restore("bills", "--as", "bills-copy", "--checkpoint", checkpoint)))
-                    .contains("no group gets offsets");
+                    .contains("no offsets or share state are restored");
 
             all.removeIf(line -> line.endsWith("=aborted") || line.endsWith("=open"));
             assertThat(all).hasSize(3);
