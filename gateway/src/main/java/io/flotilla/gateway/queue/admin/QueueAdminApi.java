@@ -160,7 +160,8 @@ public final class QueueAdminApi {
         }
         depth(topics, jobs).ifPresentOrElse(queue::setDepth, queue::clearOldestAgeMs);
         call.deadLetterTopic().ifPresent(found -> depth(List.of(found), letters).ifPresent(queue::setDeadLetters));
-        if (call.plainDeadLetterTopic().isPresent()) {
+        if (call.plainDeadLetterTopic().isPresent()
+                && call.allows(AclOperation.DESCRIBE, Resource.topic(call.deadLetters()))) {
             queue.addWarnings(Queues.adoptionAdvice(call.name()));
         }
         if (call.image().shareGroupConfig(topic.name()).deadLetterTopic().isEmpty()) {

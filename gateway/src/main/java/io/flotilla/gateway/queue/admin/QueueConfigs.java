@@ -131,11 +131,9 @@ public final class QueueConfigs {
         return FIXED.contains(key);
     }
 
-    /** Without these, a topic would reject dead letters, or compact them. */
+    /** Without these, a topic would reject dead letters. */
     static boolean isNeededByDeadLetters(String key) {
-        return key.equals(OPT_IN)
-                || key.equals(TopicConfigKey.MAX_MESSAGE_BYTES.key())
-                || key.equals(TopicConfigKey.CLEANUP_POLICY.key());
+        return key.equals(OPT_IN) || key.equals(TopicConfigKey.MAX_MESSAGE_BYTES.key());
     }
 
     static boolean isOfBothTopics(String key) {

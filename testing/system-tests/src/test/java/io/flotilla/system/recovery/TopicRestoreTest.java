@@ -577,30 +577,30 @@ class TopicRestoreTest {
 
     @Test
     void deadLetterTopicFromTheTrashIsReportedAndCanBeAdopted() throws Exception {
-        succeeds(flotilla("queues --create --queue tasks"));
-        send("tasks.dlq", "expired", "dead");
+        succeeds(flotilla("queues --create --queue chores"));
+        send("chores.dlq", "expired", "dead");
         site.kafka
-                .deleteRecords(Map.of(new TopicPartition("tasks.dlq", 0), RecordsToDelete.beforeOffset(1)))
+                .deleteRecords(Map.of(new TopicPartition("chores.dlq", 0), RecordsToDelete.beforeOffset(1)))
                 .all()
                 .get();
         site.awaitCheckpoint();
-        succeeds(flotilla("queues --delete --queue tasks"));
-        succeeds(flotilla("trash --restore tasks.dlq --cause topic-deletion"));
-        String adopt = "queues --create --adopt --queue tasks";
+        succeeds(flotilla("queues --delete --queue chores"));
+        succeeds(flotilla("trash --restore chores.dlq --cause topic-deletion"));
+        String adopt = "queues --create --adopt --queue chores";
 
         assertThat(List.of(
-                        succeeds(site.restore("tasks")),
-                        succeeds(flotilla("queues --describe --queue tasks")),
-                        fails(flotilla("queues --redrive --queue tasks")),
-                        fails(flotilla("queues --create --queue tasks"))))
-                .allSatisfy(output -> assertThat(output).contains("'tasks.dlq' exists", "flotilla " + adopt));
+                        succeeds(site.restore("chores")),
+                        succeeds(flotilla("queues --describe --queue chores")),
+                        fails(flotilla("queues --redrive --queue chores")),
+                        fails(flotilla("queues --create --queue chores"))))
+                .allSatisfy(output -> assertThat(output).contains("'chores.dlq' exists", "flotilla " + adopt));
         assertThat(succeeds(flotilla(adopt))).contains("adopted", "are now dead letters");
 
-        var queue = site.cluster.admin().queues().describeQueue("tasks");
+        var queue = site.cluster.admin().queues().describeQueue("chores");
         assertThat(queue.deadLetters()).hasValue(1);
         assertThat(queue.warnings()).isEmpty();
-        assertThat(site.cluster.admin().queues().redriveQueue("tasks")).isEqualTo(1);
-        assertThat(site.read("tasks")).last().asString().endsWith("=dead");
+        assertThat(site.cluster.admin().queues().redriveQueue("chores")).isEqualTo(1);
+        assertThat(site.read("chores")).last().asString().endsWith("=dead");
         assertThat(succeeds(flotilla(adopt))).contains("exists").doesNotContain("dead letters");
     }
 
@@ -629,25 +629,34 @@ class TopicRestoreTest {
     }
 
     @Test
-    void laterOffsetsInTheTrashAreReportedWithTheCommandThatRestoresThem() throws Exception {
-        create("clicks", 1, Map.of());
-        send("clicks", "of", "an", "earlier", "topic", "of", "that", "name");
-        site.cluster.admin().deleteTopics(List.of("clicks")).get(0).orThrow();
-        create("clicks", 1, Map.of());
-        send("clicks", "a", "b");
-        String early = site.awaitCheckpoint();
-        send("clicks", "c", "d", "e");
-        List<String> records = site.read("clicks");
-        String command = "trash --restore clicks --topic-id " + topicId("clicks") + " --as ";
-        String last = site.deleteAfterCheckpoint("clicks");
+    void compactedTopicIsNotAdoptedForDeadLetters() {
+        create("table.dlq", 1, Map.of("cleanup.policy", "compact"));
+        List<ConfigEntry> before = configs("table.dlq");
 
-        assertThat(succeeds(site.restore("clicks", "--checkpoint", early)))
+        assertThat(fails(flotilla("queues --create --adopt --queue table"))).contains("cleanup.policy");
+        assertThat(configs("table.dlq")).isEqualTo(before);
+    }
+
+    @Test
+    void laterOffsetsInTheTrashAreReportedWithTheCommandThatRestoresThem() throws Exception {
+        create("taps", 1, Map.of());
+        send("taps", "of", "an", "earlier", "topic", "of", "that", "name");
+        site.cluster.admin().deleteTopics(List.of("taps")).get(0).orThrow();
+        create("taps", 1, Map.of());
+        send("taps", "a", "b");
+        String early = site.awaitCheckpoint();
+        send("taps", "c", "d", "e");
+        List<String> records = site.read("taps");
+        String command = "trash --restore taps --topic-id " + topicId("taps") + " --as ";
+        String last = site.deleteAfterCheckpoint("taps");
+
+        assertThat(succeeds(site.restore("taps", "--checkpoint", early)))
                 .contains("the trash has up to 3 later offsets", "flotilla " + command);
-        assertThat(succeeds(site.restore("clicks", "--checkpoint", last, "--as", "clicks-whole")))
+        assertThat(succeeds(site.restore("taps", "--checkpoint", last, "--as", "taps-whole")))
                 .doesNotContain("trash");
 
-        succeeds(flotilla(command + "clicks-newest"));
-        assertThat(site.read("clicks-newest")).isEqualTo(records);
+        succeeds(flotilla(command + "taps-newest"));
+        assertThat(site.read("taps-newest")).isEqualTo(records);
     }
 
     @Test

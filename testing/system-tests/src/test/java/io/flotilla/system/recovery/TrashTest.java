@@ -293,6 +293,10 @@ class TrashTest {
                 .hasMessage("killed");
 
         String remedy = "'flotilla trash --restore', repeat that command if it was interrupted, or delete the topic";
+        Await.until(
+                "broker 2 knows the topic",
+                TIMEOUT,
+                () -> flotilla("topics --describe").output().contains("resumed"));
         assertAll(
                 () -> assertThat(flotilla("cluster health").output()).contains("note: 1 topic with", "resumed", remedy),
                 () -> assertThat(succeeds(flotilla("topics --describe --topic resumed")))
@@ -300,8 +304,11 @@ class TrashTest {
                 () -> assertThat(succeeds(flotilla("topics --describe"))).contains(remedy));
 
         assertThat(succeeds(trash("--restore", "resumed"))).contains("Restored 2 records");
+        Await.until(
+                "broker 2 knows that the restore is complete",
+                TIMEOUT,
+                () -> !succeeds(flotilla("topics --describe")).contains(remedy));
         assertThat(flotilla("cluster health").output()).doesNotContain(remedy);
-        assertThat(succeeds(flotilla("topics --describe"))).doesNotContain(remedy);
     }
 
     @Test
