@@ -101,7 +101,7 @@ public final class CutOffDetector {
             delays.add(silentNanos, now);
             contactAtNanos = now;
             silentChecks = 0;
-        } else if (++silentChecks % CHECKS_PER_PROBE == 0) {
+        } else if (++silentChecks % checksPerProbe() == 0) {
             peers().forEach(peer -> probe(peer, now));
         }
         if (!cutOff && silentChecks >= SILENT_CHECKS_MIN && silentNanos >= DELAY_FACTOR * delays.longestNanos(now)) {
@@ -109,6 +109,11 @@ public final class CutOffDetector {
             LOG.warn("No contact with another node for {} ms; failing requests that need one", silentNanos / 1_000_000);
         }
         checkedAtNanos = now;
+    }
+
+    /** Nobody probes the broker beside a sole voter, and its long idle silences would delay the detection. */
+    private int checksPerProbe() {
+        return applied.controllerId() == isolation.brokerId() ? CHECKS_PER_PROBE / 2 : CHECKS_PER_PROBE;
     }
 
     /** A controller on this node accepts heartbeats until it steps down, so those prove nothing. */
