@@ -111,7 +111,7 @@ public final class CutOffDetector {
         checkedAtNanos = now;
     }
 
-    /** Nobody probes the broker beside a sole voter, and its long idle silences would delay the detection. */
+    /** A broker colocated with the only voter receives no probes, so idle periods would inflate its timeout. */
     private int checksPerProbe() {
         return applied.controllerId() == isolation.brokerId() ? CHECKS_PER_PROBE / 2 : CHECKS_PER_PROBE;
     }
