@@ -3,7 +3,7 @@
 # out and the counts. This needs neither root nor a container engine. Only as root on Debian does it install missing tools.
 #
 # Usage: test.sh [--checks] [--compatibility] [--system] [--fast] [--keep-going] [--jdk DIR]
-#        test.sh (--ci | --all [--results FILE]) [--keep-going] [--jdk DIR]
+#        test.sh (--ci | (--all | --long) [--results FILE]) [--keep-going] [--jdk DIR]
 #
 #   --checks         also the static checks: format, shellcheck, the Helm chart, Checkstyle, Error Prone and NullAway; compiles again
 #   --compatibility  also compare the APIs, flags, config keys, metrics and routes with the released ones
@@ -12,7 +12,9 @@
 #   --ci             CI's list: the first three options, the classes tagged "ci", four chaos scenarios, the simulator, the examples
 #                    and the quickstart. It needs root and a container engine
 #   --all            everything: also the other long tests and scenarios, more seeds, the mutants, the web console and the packages
-#   --results FILE   add each item that passes to FILE, with its commit, and leave out those that FILE has. CI's list always runs
+#   --long           only what --all adds to CI's list
+#   --results FILE   add each item that passes to FILE, with its commit, also if the run is interrupted. Leave out the items that
+#                    FILE has, except those of CI's list
 #   --keep-going     run the remaining tests and steps after a failure
 #   --jdk DIR        build and test on the JDK (25 or later) in DIR
 #
@@ -21,7 +23,7 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-checks=false compatibility=false system=false fast=false ci=false all=false keep_going=false results=''
+checks=false compatibility=false system=false fast=false ci=false all=false long=false keep_going=false results=''
 while [ $# -gt 0 ]; do
   case "$1" in
     --checks) checks=true; shift ;;
@@ -30,6 +32,7 @@ while [ $# -gt 0 ]; do
     --fast) fast=true; shift ;;
     --ci) ci=true; shift ;;
     --all) ci=true all=true; shift ;;
+    --long) ci=true all=true long=true; shift ;;
     --results) results=$(real_path "${2:?--results needs a file}"); shift 2 ;;
     --keep-going) keep_going=true; shift ;;
     --jdk)
@@ -41,9 +44,9 @@ while [ $# -gt 0 ]; do
     *) die "unknown option '$1'; see --help" ;;
   esac
 done
-$all || [ -z "$results" ] || die "--results needs --all"
+$all || [ -z "$results" ] || die "--results needs --all or --long"
 if $ci; then
-  ! $fast || die "--fast excludes --ci and --all"
+  ! $fast || die "--fast excludes --ci, --all and --long"
   checks=true compatibility=true system=true
   # With this set, a test or check that lacks its tools fails.
   export CI=true
@@ -77,5 +80,6 @@ $system || say "left out: the other tests that start nodes or take several secon
 if $fast; then say "left out: multi-process smoke tests"; fi
 $ci || say "left out: CI's long tests and chaos scenarios, the simulator, the examples and the quickstart (--ci)"
 $all || say "left out: the other long tests and chaos scenarios, the mutants, the web console and the packages (--all)"
+! $long || say "left out: CI's list (--ci)"
 summary || held=false
 $held || die "some checks failed; see $log"

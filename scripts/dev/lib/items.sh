@@ -15,10 +15,12 @@ ci_items() {
   printf 'scenario %s\n' "${ci_scenarios[@]}"
 }
 
+long_classes() { classes_tagged 'slow|process|chaos' | grep -vxFf <(ci_items); }
+
 # It needs the build, which names the scenarios.
-all_items() {
-  classes_tagged 'slow|process|chaos'
-  scripts/flotilla chaos list | awk '{ print "scenario", $1 }'
+long_items() {
+  long_classes
+  scripts/flotilla chaos list | awk '{ print "scenario", $1 }' | grep -vxFf <(ci_items)
   printf 'step %s\n' "${long_steps[@]}"
 }
 
@@ -28,7 +30,8 @@ passed_before() {
 }
 
 selected_items() {
-  if $all; then all_items | grep -vxFf <(passed_before); else ci_items; fi
+  $long || ci_items
+  if $all; then long_items | grep -vxFf <(passed_before) || true; fi
 }
 
 # Prints "SECONDS ITEM" for all that passed in this run. A class did not if any of its tests was skipped.

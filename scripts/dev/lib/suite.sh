@@ -6,7 +6,7 @@
 # shellcheck source=scripts/dev/lib/tools.sh
 . scripts/dev/lib/tools.sh
 
-checked=target/checked timings=target/test-timings.txt
+checked=target/checked timings=target/test-timings.txt scenario_class='**/ScenarioChaosTest.java'
 
 # step NAME COMMAND...: runs the command unless an earlier step has failed, and records its time.
 step() {
@@ -66,10 +66,17 @@ check_kafka_suites() {
 # maven_tests ARGUMENT...: runs Maven with the selection of tests.
 maven_tests() { maven "${selection[@]}" "$@"; }
 
+class_files() { sed -n 's#\.#/#g; s#^class \(.*\)#io/flotilla/\1.java#p'; }
+
 # The file replaces Surefire's default, which excludes nested classes.
 exclude_passed_classes() {
-  { say '**/*$*'; passed_before | sed -n 's#\.#/#g; s#^class \(.*\)#io/flotilla/\1.java#p'; } >target/passed-classes.txt
+  { say '**/*$*'; passed_before | class_files; } >target/passed-classes.txt
   selection+=(-Dsurefire.excludesFile="$PWD/target/passed-classes.txt")
+}
+
+include_only_long_classes() {
+  { say "$scenario_class"; long_classes | class_files; } >target/long-classes.txt
+  selection+=(-Dsurefire.includesFile="$PWD/target/long-classes.txt")
 }
 
 build_and_test_modules() {
@@ -84,8 +91,10 @@ build_and_test_modules() {
 
 # These two stop at the test phase, which leaves the jars alone: the simulator may be running from them.
 run_container_tests() {
-  maven_tests -pl chaos-tests -am -Pcontainers -DskipTests -Dtest.distribution.phase=test \
-    -Dflotilla.chaos.scenarios="$(selected_items | sed -n 's/^scenario //p' | paste -sd, -)" test
+  local scenarios
+  scenarios=$(selected_items | sed -n 's/^scenario //p' | paste -sd, -)
+  [ -n "$scenarios" ] || say "$scenario_class" >>target/passed-classes.txt
+  maven_tests -pl chaos-tests -am -Pcontainers -DskipTests -Dtest.distribution.phase=test -Dflotilla.chaos.scenarios="$scenarios" test
 }
 
 run_other_tests() {
@@ -97,29 +106,38 @@ simulate() {
   logged scripts/dev/simulate.sh --seeds "$1" --features $(($1 / 4)) --from $(((16#$commit + $2) % 1000000))
 }
 
+# ci_step NAME COMMAND...: a step that --long leaves out.
+ci_step() { $long || step "$@"; }
+
 # long_step NAME COMMAND...: a step that only --all has.
 long_step() {
   if $all && ! grep -qxF "step $1" <(passed_before); then step "$@"; fi
 }
 
-build_lane() { step "build, static checks and module tests" build_and_test_modules; }
+build_lane() {
+  if $long; then
+    step "build and module tests" maven_tests -Dspotless.check.skip=true -DskipSystemTests -DskipProcessTests verify
+  else
+    step "build, static checks and module tests" build_and_test_modules
+  fi
+}
 
 # The build is mostly a chain of modules, which leaves a core to these. They run in turn, because apt has a global lock.
 tools_lane() {
   step "tools" install_tools
-  step "scripts" lint_scripts
-  step "portability" logged scripts/dev/check-portability.sh
-  step "release script" logged scripts/dev/check-release.sh
+  ci_step "scripts" lint_scripts
+  ci_step "portability" logged scripts/dev/check-portability.sh
+  ci_step "release script" logged scripts/dev/check-release.sh
   if $ci; then
     step "examples" logged scripts/dev/check-examples.sh
     step "container engine" start_engine
-    step "web console lint" logged scripts/dev/check-console.sh --lint
+    ci_step "web console lint" logged scripts/dev/check-console.sh --lint
   fi
   # Last, so that the build has usually downloaded what both Maven processes need.
-  step "format" check_format
+  ci_step "format" check_format
   if $ci; then
     step "Kafka's jars" fetch_peers
-    step "harness of Kafka's suites" check_kafka_suites
+    ci_step "harness of Kafka's suites" check_kafka_suites
     step "releases" build_releases
   fi
 }
@@ -147,9 +165,9 @@ products_lane() {
 # These only compute, so they use the CPU time that the tests leave while they wait.
 idle_lane() {
   renice -n 19 -p "$BASHPID" >/dev/null
-  if $checks; then step "Helm chart" logged scripts/dev/check-chart.sh; fi
-  if $compatibility; then step "compatibility with the releases" logged scripts/dev/check-compatibility.sh; fi
-  if $ci; then step "simulator" simulate 20 0; fi
+  if $checks; then ci_step "Helm chart" logged scripts/dev/check-chart.sh; fi
+  if $compatibility; then ci_step "compatibility with the releases" logged scripts/dev/check-compatibility.sh; fi
+  if $ci; then ci_step "simulator" simulate 20 0; fi
   long_step "more seeds" simulate 20 1000
   long_step "simulated mutants" run_mutants -L
 }
@@ -162,6 +180,7 @@ run_suite() {
     touch "$results"
     exclude_passed_classes
   fi
+  if $long; then include_only_long_classes; fi
   list_classes=$ci
   : >"$timings"
   # Not in tools_lane, because the tests of model need it early in the build.
@@ -169,12 +188,14 @@ run_suite() {
   if $checks; then together build_lane tools_lane; else step "build and tests" maven_tests verify; fi
   # The other steps could run on the jars of an earlier build, and their results would be recorded for this commit.
   $held || [ -z "$results" ] || die "the build or a static check failed; see $log"
+  [ -z "$results" ] || trap 'finish_items "$commit" || true; exit 130' INT TERM
   # Not beside idle_lane: a low priority does not yield to containers, which are in another cgroup.
   if $ci; then step "container tests" run_container_tests; fi
   together tests_lane idle_lane
   if $ci; then
     # Alone, because it replaces the jars if a source has changed meanwhile.
-    step "quickstart" logged scripts/dev/check-quickstart.sh
+    ci_step "quickstart" logged scripts/dev/check-quickstart.sh
+    trap - INT TERM
     finish_items "$commit" || held=false
   fi
   say "steps (some overlap):"
