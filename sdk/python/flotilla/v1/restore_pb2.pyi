@@ -35,10 +35,12 @@ class BeginTopicRestoreResponse(_message.Message):
     def __init__(self, topic_id: _Optional[bytes] = ..., revision: _Optional[int] = ..., effective_configs: _Optional[_Mapping[str, str]] = ...) -> None: ...
 
 class CompleteTopicRestoreRequest(_message.Message):
-    __slots__ = ["topic_id"]
+    __slots__ = ["start_offsets", "topic_id"]
+    START_OFFSETS_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
+    start_offsets: _containers.RepeatedScalarFieldContainer[int]
     topic_id: bytes
-    def __init__(self, topic_id: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, topic_id: _Optional[bytes] = ..., start_offsets: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class CompleteTopicRestoreResponse(_message.Message):
     __slots__ = ["revision"]

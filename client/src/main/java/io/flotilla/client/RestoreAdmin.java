@@ -103,10 +103,12 @@ public final class RestoreAdmin {
         return calls.call(RestoreServiceGrpc.getRestoreGroupMethod(), request);
     }
 
-    /** Makes the topic writable. */
-    public void complete(ByteString topicId) {
-        var request =
-                CompleteTopicRestoreRequest.newBuilder().setTopicId(topicId).build();
+    /** Makes the topic writable. Subscribed groups begin at the given log start offset of each partition. */
+    public void complete(ByteString topicId, List<Long> startOffsets) {
+        var request = CompleteTopicRestoreRequest.newBuilder()
+                .setTopicId(topicId)
+                .addAllStartOffsets(startOffsets)
+                .build();
         revision.accumulateAndGet(
                 calls.call(RestoreServiceGrpc.getCompleteTopicRestoreMethod(), request)
                         .getRevision(),

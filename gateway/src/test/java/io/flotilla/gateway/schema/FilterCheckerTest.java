@@ -123,7 +123,7 @@ class FilterCheckerTest {
     void restoreMaySetAnyFilter() {
         var id = new TopicId(new UUID(1, 1));
         apply(new MetadataRecord.TopicCreated("orders", id));
-        apply(new MetadataRecord.TopicRestoreSet(id, new TopicRestore("c", id, false)));
+        apply(new MetadataRecord.TopicRestoreSet(id, TopicRestore.begun("c", id)));
 
         assertThat(check("$value.totl = 5", ADMIN)).isEmpty();
     }

@@ -203,6 +203,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: a group's coordinator stores the partition counts of the topics that it consumes. */
     public static final int PARTITION_COUNTS = 18;
 
+    /** From this level on: the metadata has the offsets at which the partitions of a restored topic start. */
+    public static final int RESTORED_START_OFFSETS = 18;
+
     /** From this level on: schema validation can use the subjects of record names, and mirrors copy that choice. */
     public static final int RECORD_NAME_STRATEGIES = 18;
 

@@ -172,6 +172,14 @@ public record TopicImage(
         return restore.isPresent() && !restore.get().complete();
     }
 
+    /** The offset of the partition's first record when it became readable: 0, unless it was restored. */
+    public long initialOffset(int partition) {
+        return restore.map(TopicRestore::startOffsets)
+                .filter(starts -> partition < starts.size())
+                .map(starts -> starts.get(partition))
+                .orElse(0L);
+    }
+
     /** The error for a step of a restore, unless the topic with this id is being restored. */
     public static Optional<FlotillaError> checkRestoring(TopicId id, Optional<TopicImage> topic) {
         if (topic.isEmpty()) {

@@ -48,6 +48,7 @@ public final class RemoteMessages {
                 .setCheckpoint(set.state().checkpoint())
                 .setSourceTopicId(Ids.bytes(set.state().sourceId()))
                 .setComplete(set.state().complete())
+                .addAllStartOffsets(set.state().startOffsets())
                 .build();
     }
 
@@ -55,6 +56,9 @@ public final class RemoteMessages {
         return new TopicRestoreSet(
                 Ids.topic(message.getTopicId()),
                 new TopicRestore(
-                        message.getCheckpoint(), Ids.topic(message.getSourceTopicId()), message.getComplete()));
+                        message.getCheckpoint(),
+                        Ids.topic(message.getSourceTopicId()),
+                        message.getComplete(),
+                        message.getStartOffsetsList()));
     }
 }

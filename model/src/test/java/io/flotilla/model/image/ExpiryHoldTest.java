@@ -3,6 +3,7 @@ package io.flotilla.model.image;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.id.TopicId;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -23,8 +24,8 @@ class ExpiryHoldTest {
 
     @Test
     void topicIsHeldWhileItIsBeingRestored() {
-        var restore = new TopicRestore("0-a/1", new TopicId(new UUID(2, 2)), false);
-        TopicImage complete = topic("orders").withRestore(restore.completed());
+        var restore = TopicRestore.begun("0-a/1", new TopicId(new UUID(2, 2)));
+        TopicImage complete = topic("orders").withRestore(restore.completed(List.of()));
 
         LogSettings held = ExpiryHold.applyTo(topic("orders").withRestore(restore), MetadataImage.EMPTY)
                 .settings()

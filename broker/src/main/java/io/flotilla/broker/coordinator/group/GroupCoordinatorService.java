@@ -33,6 +33,7 @@ import io.flotilla.broker.storage.directory.SpaceUse;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.time.Clock;
 import io.flotilla.model.transaction.Enlistment;
 import io.flotilla.model.transaction.OpenWrites;
 import io.flotilla.model.transaction.Participants;
@@ -64,6 +65,7 @@ public final class GroupCoordinatorService implements Coordinator {
     private final CoordinatorRuntime<GroupStateMachine> runtime;
     private final CoordinatorLocator locator;
     private final TransactionClient transactions;
+    private final Clock clock;
 
     /** Shared by the shards, because updating it for a new image compares all topics. Guarded by this. */
     private GroupTopics topics = GroupTopics.NONE;
@@ -77,6 +79,7 @@ public final class GroupCoordinatorService implements Coordinator {
             TransactionClient transactions) {
         this.locator = ports.locator();
         this.transactions = transactions;
+        this.clock = ports.clock();
         this.runtime = new CoordinatorRuntime<>(
                 ports,
                 () -> new GroupStateMachine(
@@ -91,7 +94,7 @@ public final class GroupCoordinatorService implements Coordinator {
 
     /** Loops may pass images out of order. A shard then at worst looks for topic changes and finds none. */
     private synchronized GroupTopics topicsOf(MetadataImage image) {
-        topics = topics.next(image);
+        topics = topics.next(image, clock.nanos());
         return topics;
     }
 

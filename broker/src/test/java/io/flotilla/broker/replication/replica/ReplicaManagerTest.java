@@ -349,8 +349,7 @@ class ReplicaManagerTest {
     void cancelledRestoreHoldsItsSourceUntilItsLogsHaveFreedTheirSpace() {
         var source = new TopicId(new UUID(8, 1));
         MetadataImage created = change(threeBrokers(), orders(led(1, 0, 0))).after();
-        MetadataImage restoring = change(
-                        created, new TopicRestoreSet(ORDERS, new TopicRestore("trash-1", source, false)))
+        MetadataImage restoring = change(created, new TopicRestoreSet(ORDERS, TopicRestore.begun("trash-1", source)))
                 .after();
         show(restoring);
         Trash trash = node.directories.getFirst().trash();

@@ -16,6 +16,7 @@ import io.flotilla.proto.internal.v1.TopicDefaults;
 import io.flotilla.proto.internal.v1.TopicRestoreOperation;
 import io.flotilla.proto.internal.v1.TopicToCreate;
 import io.flotilla.quorum.command.decision.Draft;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -57,7 +58,7 @@ final class RestoreTopic {
         } else if (draft.image().isInternalTopic(name)) {
             return refused(ErrorCode.POLICY_VIOLATION, "topic '" + name + "' is internal; choose another name");
         }
-        var state = new TopicRestore(checkpoint, Ids.topic(request.getSource().getTopicId()), false);
+        var state = TopicRestore.begun(checkpoint, Ids.topic(request.getSource().getTopicId()));
         TopicImage existing = draft.image().topics().named(name).orElse(null);
         if (existing != null && existing.restore().equals(Optional.of(state))) {
             id = existing.id();
@@ -114,12 +115,21 @@ final class RestoreTopic {
     /** No leader epoch holds both restored and new records. */
     private Optional<FlotillaError> complete() {
         TopicImage topic = draft.image().topics().withId(id).orElse(null);
+        List<Long> starts = draft.image().featureLevel() < FeatureRange.RESTORED_START_OFFSETS
+                ? List.of()
+                : operation.getStartOffsetsList();
         if (topic == null) {
             return refused(ErrorCode.UNKNOWN_TOPIC_ID, "there is no topic with id " + id);
         } else if (topic.restore().isEmpty()) {
             return refused(ErrorCode.POLICY_VIOLATION, "topic '" + topic.name() + "' is not being restored");
+        } else if (starts.size() > topic.partitions().size() || starts.stream().anyMatch(start -> start < 0)) {
+            return refused(
+                    ErrorCode.INVALID_REQUEST,
+                    "the request has " + starts.size() + " start offsets, of which the lowest is "
+                            + Collections.min(starts) + "; topic '" + topic.name() + "' takes up to "
+                            + topic.partitions().size() + ", each at least 0");
         } else if (topic.isRestoring()) {
-            draft.add(new TopicRestoreSet(id, topic.restore().orElseThrow().completed()));
+            draft.add(new TopicRestoreSet(id, topic.restore().orElseThrow().completed(starts)));
             draft.changePartitions(
                     topic,
                     (settings, state) ->

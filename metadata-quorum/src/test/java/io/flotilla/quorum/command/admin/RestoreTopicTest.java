@@ -55,6 +55,26 @@ class RestoreTopicTest {
         cluster.refused(ErrorCode.TOPIC_ALREADY_EXISTS, create("orders", SECOND, "0-a/1"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"17, 0", "18, 5"})
+    void completionStoresTheLogStartOffsetsFromItsFeatureLevel(int level, long stored) {
+        TestCluster atLevel = TestCluster.atLevel(level, 1);
+        atLevel.accepted(create("orders", FIRST, "0-a/1"));
+        atLevel.accepted(complete(FIRST, 5L));
+
+        assertThat(atLevel.topicImage(FIRST).initialOffset(0)).isEqualTo(stored);
+        assertThat(atLevel.topicImage(FIRST).initialOffset(1)).isZero();
+    }
+
+    @Test
+    void completionRefusesStartOffsetsThatTheTopicCannotHave() {
+        cluster.accepted(create("orders", FIRST, "0-a/1"));
+
+        cluster.refused(ErrorCode.INVALID_REQUEST, complete(FIRST, -1L));
+        cluster.refused(ErrorCode.INVALID_REQUEST, complete(FIRST, 0L, 0L));
+        cluster.accepted(complete(FIRST, 0L));
+    }
+
     @Test
     void completionMakesTheTopicWritableInOneNewLeaderEpoch() {
         cluster.accepted(create("orders", FIRST, "0-a/1"));
@@ -166,9 +186,11 @@ class RestoreTopicTest {
         return command(step);
     }
 
-    private static Command.Builder complete(TopicId id) {
-        return command(
-                TopicRestoreOperation.newBuilder().setTopicId(Ids.bytes(id)).setComplete(true));
+    private static Command.Builder complete(TopicId id, Long... startOffsets) {
+        return command(TopicRestoreOperation.newBuilder()
+                .setTopicId(Ids.bytes(id))
+                .setComplete(true)
+                .addAllStartOffsets(List.of(startOffsets)));
     }
 
     private static Command.Builder command(TopicRestoreOperation.Builder step) {

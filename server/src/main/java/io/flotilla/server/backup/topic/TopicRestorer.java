@@ -293,7 +293,7 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
             notes.accept("Under a new name, no offsets or share state are restored, so finished jobs would run again."
                     + (detached.isEmpty() ? "" : " The topic is not retained for the queues " + detached + "."));
         }
-        admin.restores().complete(id);
+        admin.restores().complete(id, starts);
         for (SavedPartition partition : partitions) {
             String name = request.as() + "-" + partition.number();
             partition

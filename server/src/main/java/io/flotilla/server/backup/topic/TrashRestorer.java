@@ -110,7 +110,6 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
                 .collect(Collectors.toSet());
         long records = copy(last, as, partitions, space, listing.failures().keySet());
         describeResult(last, as, records, partitions.size(), suffered);
-        warnOfLateStarts(partitions);
         List<String> undone = entries.stream()
                 .map(found -> TrashContents.nameOf(found.entry().getCause()))
                 .distinct()
@@ -120,18 +119,6 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
             notes.accept("It has the records of all of " + undone + "; to undo only some, restore with --cause.");
         }
         return withOmissions(omissions, as, partitions);
-    }
-
-    /** The coordinator gives a subscribed group offset 0, because it does not know where a log starts. */
-    private void warnOfLateStarts(List<TrashedPartition> partitions) {
-        List<Integer> late = partitions.stream()
-                .filter(partition -> partition.start() > 0 && !partition.kept().isEmpty())
-                .map(TrashedPartition::number)
-                .toList();
-        if (!late.isEmpty()) {
-            notes.accept("Warning: the partitions " + ErrorMessages.excerpt(late.toString()) + " start above offset 0,"
-                    + " so with auto.offset.reset=latest even a subscribed group skips their records.");
-        }
     }
 
     private static List<String> withOmissions(List<String> general, String topic, List<TrashedPartition> partitions) {
@@ -239,8 +226,9 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
             int parallel = moves ? 1 : RecordCopy.PARALLEL_PARTITIONS; // each needs room for a segment
             copy.run(parallel);
             space.release();
-            copy.run(parallel); // an unclean election may have truncated a partition that was done early
-            admin.restores().complete(id);
+            // An unclean election may have truncated a partition that was done early.
+            List<Long> starts = copy.run(parallel);
+            admin.restores().complete(id, starts);
             return partitions.stream().mapToLong(TrashedPartition::records).sum();
         } catch (RuntimeException e) {
             throw new IOException(

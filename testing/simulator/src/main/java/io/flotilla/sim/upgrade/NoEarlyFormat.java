@@ -124,6 +124,9 @@ public final class NoEarlyFormat implements Predicate {
             require(topic.name().equals(InternalTopics.KV) ? 12 : 0, topic.name(), where);
             require(topic.name().equals(InternalTopics.REMOTE) ? 15 : 0, topic.name(), where);
             require(topic.name().equals(InternalTopics.SCHEMAS) ? 17 : 0, topic.name(), where);
+            topic.restore()
+                    .ifPresent(restore ->
+                            require(restore.startOffsets().isEmpty() ? 0 : 18, "a restore's start offsets", where));
             for (String key : topic.configs().keySet()) {
                 TopicConfigKey.named(key).ifPresent(known -> require(known.featureLevel(), key, where));
                 require(topic.configs().getOrDefault(key, "").endsWith("RecordNameStrategy") ? 18 : 0, key, where);

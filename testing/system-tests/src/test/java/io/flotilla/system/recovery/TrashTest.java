@@ -152,7 +152,6 @@ class TrashTest {
         assertThat(succeeds(trash("--list", "--topic", "aged"))).contains("retention-change");
         assertThat(succeeds(trash("--restore", "aged", "--as", "aged-back")))
                 .contains("original had {retention.ms=7 (may be the mistake)}", "Do not set that value again")
-                .contains("partitions [0] start above offset 0")
                 .doesNotContain("--reset-offsets");
         assertThat(site.read("aged-back").get(0)).isEqualTo("partition 0 from 1 to 3");
         assertThat(values("aged-back")).containsExactly("older", "newer");
@@ -314,6 +313,8 @@ class TrashTest {
     @Test
     void subscribedGroupReadsTheRestoredRecordsAndAnotherGetsTheCommandForThat() throws Exception {
         create("pay", 1, 3, Map.of());
+        send("pay", 0, "purged");
+        deleteRecords("pay", 1);
         send("pay", 0, "a", "b");
         List<String> read = new ArrayList<>();
         String output;
@@ -327,11 +328,11 @@ class TrashTest {
             delete("pay");
             pollUntil.accept("it is revoked", () -> consumer.assignment().isEmpty());
 
-            output = succeeds(trash("--restore", "pay"));
+            output = succeeds(trash("--restore", "pay", "--cause", "topic-deletion"));
 
             pollUntil.accept(
                     "it is at the end",
-                    () -> consumer.assignment().stream().anyMatch(partition -> consumer.position(partition) == 2));
+                    () -> consumer.assignment().stream().anyMatch(partition -> consumer.position(partition) == 3));
         }
         assertAll(
                 () -> assertThat(read).containsExactly("a", "b"),
@@ -340,7 +341,7 @@ class TrashTest {
         assertThat(command).startsWith("flotilla consumer-groups");
         succeeds(Command.run(
                 command.replace("flotilla ", "").replace("GROUP", "idle").split(" ", -1)));
-        assertThat(site.offsets("idle")).containsEntry("pay-0", "0");
+        assertThat(site.offsets("idle")).containsEntry("pay-0", "1");
     }
 
     @Test

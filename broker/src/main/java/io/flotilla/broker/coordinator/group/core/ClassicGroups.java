@@ -220,7 +220,7 @@ final class ClassicGroups {
 
         @Override
         public void store(Generation generation) {
-            builder.add(new StateChange.Classic(group, generation));
+            builder.addSubscription(new StateChange.Classic(group, generation), now);
         }
 
         @Override

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** Builds a {@link Decision}. Each added change is applied to the state immediately and becomes one of its records. */
 final class DecisionBuilder {
@@ -22,6 +23,9 @@ final class DecisionBuilder {
 
     /** The groups that may consume other topics than before this decision. */
     private final Set<String> withChangedTopics = new TreeSet<>();
+
+    /** Null unless the decision has added a subscription. */
+    private @Nullable EventTime subscribedAt;
 
     DecisionBuilder(GroupContext context) {
         this.context = context;
@@ -39,6 +43,12 @@ final class DecisionBuilder {
         } else if (groups.named(change.group()) == null && !(change instanceof StateChange.Pending)) {
             deletedOffsets.putIfAbsent(change.group(), 0);
         }
+    }
+
+    /** Adds a member or a classic generation that may subscribe to further topics. */
+    void addSubscription(StateChange change, EventTime now) {
+        subscribedAt = now;
+        add(change);
     }
 
     /** Puts the record before all others of the decision, none of which may have the same key. */
@@ -60,7 +70,7 @@ final class DecisionBuilder {
         for (String name : withChangedTopics) {
             Group group = groups.named(name);
             if (group != null) {
-                NewPartitionOffsets.onConsumedTopicsChanged(group, context, this);
+                NewPartitionOffsets.onConsumedTopicsChanged(group, context, this, subscribedAt);
             }
         }
         List<Decision.Deletion> deletions = new ArrayList<>();

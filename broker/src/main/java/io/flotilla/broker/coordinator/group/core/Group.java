@@ -40,6 +40,12 @@ final class Group {
     /** By consumed topic, the partitions that are not new; see {@link NewPartitionOffsets}. Replaced, never changed. */
     private @Nullable SortedMap<TopicId, Integer> partitionCounts;
 
+    /**
+     * The {@link GroupTopics#changes} since which it has had stored members: 0 if it was loaded with some, and
+     * Long.MAX_VALUE while it has none. Not persistent.
+     */
+    private long runningSince = Long.MAX_VALUE;
+
     Group(String name) {
         this.name = name;
         this.pending = new PendingOffsets(name);
@@ -108,6 +114,16 @@ final class Group {
     /** Whether the group has members of any protocol, or classic clients that are about to join. */
     boolean isActive() {
         return hasMembers() || (classic != null && classic.isActive());
+    }
+
+    long runningSince() {
+        return runningSince;
+    }
+
+    void updateRunningSince(long topicChanges) {
+        boolean running = hasMembers()
+                || (storedGeneration != null && !storedGeneration.members().isEmpty());
+        runningSince = running ? Math.min(runningSince, topicChanges) : Long.MAX_VALUE;
     }
 
     int memberCount() {

@@ -219,7 +219,8 @@ final class Membership {
         if (before != null && before.storedGeneration() != null) {
             builder.add(new StateChange.Classic(name, null));
         }
-        builder.add(new StateChange.Member(name, memberId, StoredMember.joining(config, next.epoch())));
+        builder.addSubscription(
+                new StateChange.Member(name, memberId, StoredMember.joining(config, next.epoch())), now);
         targetsDue(name, first ? context.settings().initialRebalanceDelayMs() : 0);
     }
 
@@ -228,7 +229,7 @@ final class Membership {
             return;
         }
         maybeBumpGroupEpoch(group, member.config(), config);
-        builder.add(new StateChange.Member(group.name(), memberId, member.with(config)));
+        builder.addSubscription(new StateChange.Member(group.name(), memberId, member.with(config)), now);
     }
 
     /**
@@ -242,10 +243,12 @@ final class Membership {
         removeTarget(group, owner);
         builder.add(new StateChange.Member(group.name(), owner, null));
         context.sessions().end(group.name(), owner);
-        builder.add(new StateChange.Member(
-                group.name(),
-                memberId,
-                StoredMember.joining(config, group.epoch()).holding(member.assigned(), PartitionSet.EMPTY)));
+        builder.addSubscription(
+                new StateChange.Member(
+                        group.name(),
+                        memberId,
+                        StoredMember.joining(config, group.epoch()).holding(member.assigned(), PartitionSet.EMPTY)),
+                now);
         if (!target.isEmpty()) {
             builder.add(new StateChange.Target(group.name(), memberId, target));
         }

@@ -22,7 +22,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A new coordinator tells which partitions are new from {@link Group#partitionCounts}. In every prefix of the log,
  * those include each existing topic that the group began to consume, and no new partition that still awaits its offset.
- * The partitions of a restored topic count from the end of its restore, when the checkpoint's offsets have arrived.
+ * The partitions of a restored topic count from the end of its restore, when the checkpoint's offsets have arrived, and
+ * get their log start offset instead of 0.
+ *
+ * <p>A client that resolves a pattern itself subscribes to a topic only minutes after its creation. Such a topic is
+ * therefore new too, if the group has had members since before it was created.
  */
 final class NewPartitionOffsets {
     private NewPartitionOffsets() {}
@@ -35,6 +39,7 @@ final class NewPartitionOffsets {
 
     /** Handles the partitions that were created while the group had no coordinator. */
     static void onLoad(Group group, GroupContext context, DecisionBuilder builder, EventTime now) {
+        group.updateRunningSince(0);
         Map<TopicId, Integer> stored = group.partitionCounts();
         Map<TopicId, Integer> known = stored == null ? assignedCounts(group, context) : stored;
         commitFrom(topic -> known.getOrDefault(topic, 0), group, context, builder, now);
@@ -60,14 +65,15 @@ final class NewPartitionOffsets {
             GroupContext context,
             DecisionBuilder builder,
             EventTime now) {
-        StoredOffset start = new StoredOffset(0, OptionalInt.empty(), "", now.wallMs(), 0);
         for (TopicId topic : consumedTopics(group, context)) {
             int first = firstNew.applyAsInt(topic);
             int count = context.topics().completePartitionCount(topic);
             if (first >= count || getsOffsetsElsewhere(group, topic, first, context)) {
                 continue;
             }
+            TopicImage image = context.topics().withId(topic).orElseThrow();
             for (int number = first; number < count; number++) {
+                var start = new StoredOffset(image.initialOffset(number), OptionalInt.empty(), "", now.wallMs(), 0);
                 PartitionId partition = new PartitionId(topic, number);
                 long bytes = GroupUsage.offsetGrowth(group, partition, start.metadata());
                 if (!group.offsets().containsKey(partition)
@@ -115,14 +121,24 @@ final class NewPartitionOffsets {
      * Follows a decision that changed the topics that a group consumes. Added topics precede the decision's records,
      * and removed ones follow them, because a new coordinator takes a consumed topic without a count for a new one.
      */
-    static void onConsumedTopicsChanged(Group group, GroupContext context, DecisionBuilder builder) {
+    static void onConsumedTopicsChanged(
+            Group group, GroupContext context, DecisionBuilder builder, @Nullable EventTime subscribedAt) {
+        group.updateRunningSince(context.topics().changes());
         SortedMap<TopicId, Integer> stored = group.partitionCounts();
         SortedMap<TopicId, Integer> current = countsToStore(group, context);
         if (current != null) {
-            SortedMap<TopicId, Integer> both = new TreeMap<>(current);
-            both.putAll(stored == null ? Map.of() : stored);
-            if (!both.equals(stored)) {
-                builder.addFirst(new StateChange.PartitionCounts(group.name(), both));
+            SortedMap<TopicId, Integer> known = new TreeMap<>(current);
+            if (subscribedAt != null) {
+                known.keySet()
+                        .removeIf(topic ->
+                                context.topics().wasJustCreated(topic, group.runningSince(), subscribedAt.nanos()));
+            }
+            known.putAll(stored == null ? Map.of() : stored);
+            if (!known.equals(stored)) {
+                builder.addFirst(new StateChange.PartitionCounts(group.name(), known));
+            }
+            if (subscribedAt != null && !known.keySet().containsAll(current.keySet())) {
+                commitFrom(topic -> known.getOrDefault(topic, 0), group, context, builder, subscribedAt);
             }
         }
         store(current, group, builder);

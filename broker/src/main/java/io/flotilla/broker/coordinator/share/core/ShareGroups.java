@@ -155,12 +155,8 @@ public final class ShareGroups {
         if (error.isPresent()) {
             return reject(error.get());
         }
-        ShareDecision<ShareHeartbeat.Result> decision = members.heartbeat(
-                group,
-                heartbeat,
-                name -> image.topics().named(name).filter(topic -> mayDescribe.test(name)),
-                sessionTimeoutMs,
-                now.nanos());
+        ShareDecision<ShareHeartbeat.Result> decision =
+                members.heartbeat(group, heartbeat, image.topics(), mayDescribe, sessionTimeoutMs, now.nanos());
         if (contains(group) || memberCount(group) == 0) {
             return decision;
         }
@@ -230,7 +226,10 @@ public final class ShareGroups {
             boolean fromEarliest =
                     request.hasEarliestOffset() && (request.getFromEarliest() || startsAtEarliest(group));
             long offset = fromEarliest ? request.getEarliestOffset() : request.getInitialOffset();
-            head = newHead(group, id, wasAddedLater(group, id) ? 0 : offset).setFromEarliest(fromEarliest);
+            TopicImage topic = image.topics().withId(id.topic()).orElseThrow();
+            boolean isNew = wasAddedLater(group, id) || members.awaited(group, topic);
+            head = newHead(group, id, isNew ? topic.initialOffset(id.partition()) : offset)
+                    .setFromEarliest(fromEarliest);
         }
         store.writeHead(group, id, head.setLeaderEpoch(request.getLeaderEpoch()));
         return accept(

@@ -2,8 +2,11 @@ package io.flotilla.broker.coordinator.share.core;
 
 import io.flotilla.broker.coordinator.group.core.request.TopicPartitions;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.TopicImage;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param previousEpoch still accepted, since the member may have missed a response
  * @param topics the subscription, sorted and without duplicates
+ * @param preexisting the topics that already existed when it subscribed to their names
  * @param deadlineNanos when its session expires
  */
 public record ShareMember(
@@ -24,6 +28,7 @@ public record ShareMember(
         String clientId,
         String host,
         List<String> topics,
+        Set<TopicId> preexisting,
         List<AssignedTopic> assigned,
         long deadlineNanos) {
     /** Heap estimates, besides the characters of strings. */
@@ -41,6 +46,11 @@ public record ShareMember(
                         topic.id(),
                         IntStream.range(0, topic.partitionCount()).boxed().toList()))
                 .toList();
+    }
+
+    /** Whether it subscribed to the topic's name before the topic was created or its restore was complete. */
+    boolean awaited(TopicImage topic) {
+        return Collections.binarySearch(topics, topic.name()) >= 0 && !preexisting.contains(topic.id());
     }
 
     long heapBytes() {

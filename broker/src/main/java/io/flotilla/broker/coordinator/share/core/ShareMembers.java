@@ -4,7 +4,9 @@ import io.flotilla.broker.coordinator.group.core.GroupAccounts;
 import io.flotilla.broker.coordinator.group.core.GroupQuota;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TopicsImage;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -16,7 +18,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,15 +75,12 @@ public final class ShareMembers {
         return inherited.contains(group);
     }
 
-    /**
-     * Returns no records. A rejected heartbeat changes nothing.
-     *
-     * @param topics finds a topic that exists and that the member may describe
-     */
+    /** Returns no records. A rejected heartbeat changes nothing. */
     ShareDecision<ShareHeartbeat.Result> heartbeat(
             String name,
             ShareHeartbeat heartbeat,
-            Function<String, Optional<TopicImage>> topics,
+            TopicsImage topics,
+            Predicate<String> mayDescribe,
             int sessionTimeoutMs,
             long nowNanos) {
         Group group = groups.getOrDefault(name, new Group());
@@ -94,7 +94,13 @@ public final class ShareMembers {
             return new ShareDecision<>(List.of(), new ShareHeartbeat.Result(ShareHeartbeat.LEAVE, null), null);
         }
         ShareMember next = next(
-                name, group.epoch, old, heartbeat, topics, nowNanos + TimeUnit.MILLISECONDS.toNanos(sessionTimeoutMs));
+                name,
+                group.epoch,
+                old,
+                heartbeat,
+                topics,
+                mayDescribe,
+                nowNanos + TimeUnit.MILLISECONDS.toNanos(sessionTimeoutMs));
         long growth = next.heapBytes() - (old == null ? 0 : old.heapBytes());
         error = accounts.check(quota, name, growth);
         if (error.isPresent()) {
@@ -144,13 +150,20 @@ public final class ShareMembers {
             int groupEpoch,
             @Nullable ShareMember old,
             ShareHeartbeat heartbeat,
-            Function<String, Optional<TopicImage>> topics,
+            TopicsImage topics,
+            Predicate<String> mayDescribe,
             long deadlineNanos) {
         List<String> subscribed = heartbeat.topics() == null
                 ? Objects.requireNonNull(old).topics()
                 : List.copyOf(new TreeSet<>(heartbeat.topics()));
-        List<ShareMember.AssignedTopic> assigned = subscribed.stream()
-                .flatMap(name -> topics.apply(name).stream())
+        List<TopicImage> existing =
+                subscribed.stream().flatMap(name -> topics.named(name).stream()).toList();
+        Set<TopicId> preexisting = existing.stream()
+                .filter(topic -> !topic.isRestoring() && (old == null || !old.awaited(topic)))
+                .map(TopicImage::id)
+                .collect(Collectors.toUnmodifiableSet());
+        List<ShareMember.AssignedTopic> assigned = existing.stream()
+                .filter(topic -> mayDescribe.test(topic.name()))
                 .map(topic -> new ShareMember.AssignedTopic(
                         topic.name(), topic.id(), topic.partitions().size()))
                 .toList();
@@ -165,6 +178,7 @@ public final class ShareMembers {
                 heartbeat.clientId(),
                 heartbeat.host(),
                 subscribed,
+                preexisting,
                 assigned,
                 deadlineNanos);
     }
@@ -185,6 +199,10 @@ public final class ShareMembers {
         while (!byDeadline.isEmpty() && nextDeadlineNanos() <= nowNanos) {
             remove(byDeadline.first());
         }
+    }
+
+    boolean awaited(String name, TopicImage topic) {
+        return describe(name).members().stream().anyMatch(member -> member.awaited(topic));
     }
 
     int count(String name) {

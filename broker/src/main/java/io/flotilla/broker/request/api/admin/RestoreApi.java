@@ -150,7 +150,7 @@ public final class RestoreApi {
         return authorized(caller, image -> {
             reject(FeatureRange.check("restoring a topic needs", FeatureRange.TOPIC_RESTORE, image.featureLevel()));
             var step = TopicRestoreOperation.newBuilder().setTopicId(Ids.bytes(topicId(request.getTopicId())));
-            return administer(step.setComplete(true), request, caller)
+            return administer(step.setComplete(true).addAllStartOffsets(request.getStartOffsetsList()), request, caller)
                     .thenApply(result -> CompleteTopicRestoreResponse.newBuilder()
                             .setRevision(result.getRevision())
                             .build());

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import org.pcollections.TreePMap;
 
 /** Mutable topic metadata for tests. Every created topic gets a new id. */
@@ -24,6 +25,12 @@ final class ClusterTopics {
     private MetadataImage image = MetadataImage.EMPTY.withFeatureLevel(FeatureRange.CURRENT.max());
     private GroupTopics view = GroupTopics.NONE;
     private int idsGiven;
+
+    private final LongSupplier nowNanos;
+
+    ClusterTopics(LongSupplier nowNanos) {
+        this.nowNanos = nowNanos;
+    }
 
     GroupTopics view() {
         return view;
@@ -44,8 +51,9 @@ final class ClusterTopics {
         return put(named(name).orElseThrow().withMirror(Optional.of(state)), 0);
     }
 
-    ClusterTopics restore(String name, boolean complete) {
-        return put(named(name).orElseThrow().withRestore(new TopicRestore("nightly", id(name), complete)), 0);
+    ClusterTopics restore(String name, boolean complete, Long... startOffsets) {
+        var state = new TopicRestore("nightly", id(name), complete, List.of(startOffsets));
+        return put(named(name).orElseThrow().withRestore(state), 0);
     }
 
     ClusterTopics delete(String name) {
@@ -107,7 +115,7 @@ final class ClusterTopics {
 
     private ClusterTopics become(MetadataImage next) {
         image = next.withRevision(image.revision() + 1);
-        view = view.next(image);
+        view = view.next(image, nowNanos.getAsLong());
         return this;
     }
 }

@@ -38,7 +38,7 @@ final class ModelCluster {
     private static final int REBALANCE_TIMEOUT_MS = 20_000;
 
     final Random random;
-    final ClusterTopics topics = new ClusterTopics().create("t1", 4).create("t2", 2);
+    final ClusterTopics topics = new ClusterTopics(() -> 0).create("t1", 4).create("t2", 2);
     final List<ModelMember> members = new ArrayList<>();
     final ModelChecks checks = new ModelChecks(this);
     final ModelRuntime runtime;

@@ -35,13 +35,17 @@ class NewPartitionOffsetsTest extends ClassicClients {
     }
 
     private void joinedAsClassic(String topic) {
+        subscribesAsClassic(topic);
+        stable("a");
+    }
+
+    private void subscribesAsClassic(String topic) {
         metadata = ByteString.copyFrom(ByteBuffer.allocate(64)
                 .putShort((short) 0)
                 .putInt(1)
                 .putShort((short) topic.length())
                 .put(topic.getBytes(StandardCharsets.UTF_8))
                 .flip());
-        stable("a");
     }
 
     private GroupFixture learnsOfTopics(boolean byFailover) {
@@ -166,6 +170,80 @@ class NewPartitionOffsetsTest extends ClassicClients {
         learnsOfTopics(inFailover);
 
         assertThat(committed("orders", 4)).containsExactly(7L, -1L, -1L, 0L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNewTopicThatAClassicMemberFindsWithItsOwnPatternStartsAtZero(boolean afterFailover) {
+        joinedAsClassic("orders");
+        group.topics.create("orders-eu", 2);
+        learnsOfTopics(afterFailover);
+        subscribesAsClassic("orders-eu");
+        join("", "a", null, "range");
+        sync("a", 2, "a");
+
+        assertThat(committed("orders-eu", 2)).containsOnly(0L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0", "600000, 0", "600001, -1"})
+    void aRunningGroupStartsAtZeroInATopicThatItAddsWithinTenMinutesOfItsCreation(long ageMs, long start) {
+        long a = joined();
+        group.with("orders-eu", 2);
+        for (long ms = 0; ms < ageMs; ms += 1_000) {
+            group.after(Math.min(1_000, ageMs - ms)).reports("a", a);
+        }
+        group.subscribes("a", a, GroupFixture.names("orders", "orders-eu", "bills"));
+
+        assertThat(committed("orders-eu", 2)).containsOnly(start);
+        assertThat(committed("orders", 3)).containsOnly(-1L);
+        assertThat(committed("bills", 2)).as("created before the group ran").containsOnly(-1L);
+    }
+
+    @Test
+    void aNewMemberOfARunningGroupStartsAtZeroInANewTopic() {
+        joined();
+        group.with("orders-eu", 2).with("refunds", 1).joins("b", "orders-eu");
+
+        assertThat(committed("orders-eu", 2)).containsOnly(0L);
+        assertThat(committed("refunds", 1)).containsOnly(-1L);
+    }
+
+    @Test
+    void aTopicIsNotNewToAGroupThatHasBeenEmptySinceItsCreation() {
+        long a = joined();
+        group.commits("a", group.epoch(a), offset("orders", 0, 7));
+        group.with("refunds", 2).leaves("a", a, false);
+        group.joins("b", "orders");
+        group.joins("c", "refunds");
+
+        assertThat(committed("refunds", 2)).containsOnly(-1L);
+    }
+
+    @Test
+    void anInterruptedSubscriptionToANewTopicIsCompletedByTheNextCoordinator() {
+        long a = joined();
+        group.with("refunds", 2).subscribes("a", a, GroupFixture.names("refunds"));
+        List<CoordinatorRecord> whole = List.copyOf(group.log);
+
+        for (int length = 0; length <= whole.size(); length++) {
+            group.log.clear();
+            group.log.addAll(whole.subList(0, length));
+            boolean subscribed = GroupFixture.state(group.log).stream().anyMatch(change -> change.contains("refunds"));
+            group.failOver();
+
+            assertThat(committed("refunds", 2)).as("after %d records", length).containsOnly(subscribed ? 0L : -1L);
+        }
+    }
+
+    @Test
+    void aRestoredPartitionStartsAtItsLogStartOffset() {
+        joinedAsClassic("refunds");
+        group.topics.create("refunds", 2).restore("refunds", false);
+        group.topicsChanged().topics.restore("refunds", true, 5L, 0L).extend("refunds", 3);
+        group.topicsChanged();
+
+        assertThat(committed("refunds", 3)).containsExactly(5L, 0L, 0L);
     }
 
     @Test

@@ -7,6 +7,11 @@ import io.flotilla.broker.coordinator.group.core.GroupQuota;
 import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TopicRestore;
+import io.flotilla.model.image.TopicsImage;
+import io.flotilla.proto.internal.v1.LoadShareState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ShareMembersTest {
     private static final String GROUP = "workers";
@@ -38,6 +45,53 @@ class ShareMembersTest {
                 .as("after a lost response")
                 .containsExactly(0, 1, 2);
         assertThat(heartbeat("a", 99, null).error().code()).isEqualTo(ErrorCode.FENCED_MEMBER_EPOCH);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void topicThatIsCreatedUnderASubscriptionStartsAtItsBeginning(boolean afterAHeartbeat) {
+        groups.topicsChanged(ShareFixture.image(2).withTopics(TopicsImage.EMPTY));
+        int epoch = heartbeat("a", 0, JOBS).value().epoch();
+        groups.topicsChanged(ShareFixture.image(2));
+        if (afterAHeartbeat) {
+            heartbeat("a", epoch, List.of("jobs", "other"));
+        }
+        heartbeat("b", 0, JOBS);
+
+        assertThat(startOfALogThatEndsAt9()).isZero();
+    }
+
+    @Test
+    void topicThatIsRestoredUnderASubscriptionStartsAtItsLogStartOffset() {
+        MetadataImage image = ShareFixture.image(2);
+        TopicImage topic = image.topics().named("jobs").orElseThrow();
+        var restore = TopicRestore.begun("nightly", topic.id());
+        groups.topicsChanged(image.withTopics(TopicsImage.EMPTY.with(topic.withRestore(restore))));
+        heartbeat("a", 0, JOBS);
+        groups.topicsChanged(
+                image.withTopics(TopicsImage.EMPTY.with(topic.withRestore(restore.completed(List.of(4L, 4L))))));
+
+        assertThat(startOfALogThatEndsAt9()).isEqualTo(4);
+    }
+
+    @Test
+    void topicThatExistedWhenItWasSubscribedToStartsAtItsEnd() {
+        mayDescribe = topic -> false;
+        int epoch = heartbeat("a", 0, List.of("absent")).value().epoch();
+        heartbeat("b", 0, List.of("absent"));
+        heartbeat("a", epoch, JOBS);
+        mayDescribe = topic -> true;
+        heartbeat("a", epoch, null);
+
+        assertThat(startOfALogThatEndsAt9()).isEqualTo(9);
+    }
+
+    private long startOfALogThatEndsAt9() {
+        var request = LoadShareState.newBuilder()
+                .setPartition(ShareGroups.message(ShareFixture.PARTITION))
+                .setInitialOffset(9)
+                .build();
+        return groups.load(GROUP, request).value().getHead().getProgress().getNextOffset();
     }
 
     @Test

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Restores a share partition whose offsets 1 and 1,025 are unfinished. */
 class ShareRestoreTest {
-    private static final TopicRestore RESTORE = new TopicRestore("checkpoint", TOPIC, false);
+    private static final TopicRestore RESTORE = TopicRestore.begun("checkpoint", TOPIC);
 
     private final ShareFixture target = new ShareFixture();
     private final LoadedShareState saved;
@@ -64,7 +64,7 @@ class ShareRestoreTest {
         assertThat(restore(saved.getPages(1))).isEmpty();
         target.append(target.groups.restore(
                 GROUP, TOPIC, SavedGroupState.newBuilder().setRedriven(redriven).build()));
-        target.alterTopic(topic -> topic.withRestore(RESTORE.completed()));
+        target.alterTopic(topic -> topic.withRestore(RESTORE.completed(List.of())));
         target.failOver();
 
         assertThat(offsets(target.acquire(9))).containsExactly(1L, 1_025L);
