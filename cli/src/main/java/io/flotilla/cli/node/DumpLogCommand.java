@@ -10,6 +10,7 @@ import io.flotilla.broker.storage.dump.LogDump;
 import io.flotilla.broker.storage.dump.LogVerification;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.model.disk.DiskException;
+import io.flotilla.quorum.raft.storage.StrictFiles;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -99,7 +100,7 @@ public final class DumpLogCommand implements Callable<Integer> {
     }
 
     private void dump(Path path) throws CommandFailure {
-        if (!Files.exists(path)) {
+        if (!StrictFiles.mayExist(path)) {
             throw new CommandFailure(path + " does not exist");
         }
         if (Files.isDirectory(path)) {
@@ -117,6 +118,7 @@ public final class DumpLogCommand implements Callable<Integer> {
         }
     }
 
+    /** An entry that cannot be examined is selected by its name, so that reading it fails. */
     private void dumpDirectory(Path folder) throws CommandFailure {
         if (LogVerification.isLog(name(folder))) {
             if (verify) {
@@ -127,7 +129,7 @@ public final class DumpLogCommand implements Callable<Integer> {
             return;
         }
         List<Path> logs = children(folder).stream()
-                .filter(child -> Files.isDirectory(child) && LogVerification.isLog(name(child)))
+                .filter(child -> LogVerification.isLog(name(child)) && !Files.isRegularFile(child))
                 .toList();
         if (logs.isEmpty() && filesOf(folder).isEmpty()) {
             throw new CommandFailure(folder + " is neither a partition directory nor a log directory");
@@ -140,7 +142,7 @@ public final class DumpLogCommand implements Callable<Integer> {
 
     private static List<Path> filesOf(Path folder) {
         return children(folder).stream()
-                .filter(child -> Files.isRegularFile(child) && (LogDump.supports(name(child)) || isObject(child)))
+                .filter(child -> (LogDump.supports(name(child)) || isObject(child)) && !Files.isDirectory(child))
                 .toList();
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.flotilla.broker.remote.tiering.RemoteObjectDump;
 import io.flotilla.broker.remote.tiering.RemoteObjectFormat;
 import io.flotilla.broker.storage.LogConfig;
 import io.flotilla.broker.storage.directory.DirectorySettings;
@@ -40,6 +41,8 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** The command on a real log directory. */
@@ -90,6 +93,17 @@ class DumpLogCommandTest {
             all.add(argument.toString());
         }
         return flotilla.execute(all.toArray(String[]::new));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void verifyFailsForAPartitionOrAnObjectThatItCannotExamine(boolean isObject) throws IOException {
+        String name = folder.getFileName().toString().replace("orders-3.", "orders-4.");
+        Path link = directory.resolve(isObject ? "a" + RemoteObjectDump.SUFFIX : name);
+        Files.createSymbolicLink(link, link);
+
+        assertThat(run("--verify", directory)).isEqualTo(1);
+        assertThat(errors.toString() + output).contains(link.toString());
     }
 
     @Test
