@@ -134,6 +134,20 @@ final class ModelChecks {
         }
     }
 
+    /** By group, the partitions that exist now of the topics that it subscribes to. */
+    Map<String, SortedSet<PartitionId>> subscribed(Map<String, GroupDescription> groups) {
+        Map<String, SortedSet<PartitionId>> partitions = new TreeMap<>();
+        groups.forEach((name, group) -> partitions.put(name, subscribed(group)));
+        return partitions;
+    }
+
+    /** A partition that is created under a committed subscription has an offset from then on. */
+    void onTopicsChanged(Map<String, SortedSet<PartitionId>> before, Map<String, SortedSet<PartitionId>> after) {
+        after.forEach((group, partitions) -> partitions.stream()
+                .filter(partition -> !before.get(group).contains(partition))
+                .forEach(partition -> acknowledged.put(new OffsetKey(group, partition), 0L)));
+    }
+
     void onDeleted(String group) {
         deletedUpTo.put(group, cluster.lastOffset);
         acknowledged.keySet().removeIf(key -> key.group().equals(group));

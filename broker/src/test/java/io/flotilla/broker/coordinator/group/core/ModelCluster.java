@@ -279,6 +279,24 @@ final class ModelCluster {
     }
 
     private void changeTopics() {
+        boolean subscriptionsAreCommitted = random.nextBoolean();
+        if (subscriptionsAreCommitted) {
+            runtime.commitAll();
+        }
+        Map<String, GroupDescription> groups = described();
+        Map<String, SortedSet<PartitionId>> before = checks.subscribed(groups);
+        changeOneTopic();
+        if (subscriptionsAreCommitted) {
+            checks.onTopicsChanged(before, checks.subscribed(groups));
+        }
+        if (random.nextInt(4) == 0) {
+            failOver();
+        } else {
+            apply(core.topicsChanged(topics.view(), now()));
+        }
+    }
+
+    private void changeOneTopic() {
         List<String> names = topics.names();
         String name = names.isEmpty() ? "" : names.get(random.nextInt(names.size()));
         switch (random.nextInt(4)) {
@@ -295,7 +313,6 @@ final class ModelCluster {
                 }
             }
         }
-        apply(core.topicsChanged(topics.view(), now()));
     }
 
     private void failOver() {
