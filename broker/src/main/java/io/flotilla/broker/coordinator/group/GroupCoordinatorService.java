@@ -7,6 +7,7 @@ import io.flotilla.broker.coordinator.group.core.GroupCore;
 import io.flotilla.broker.coordinator.group.core.GroupQuota;
 import io.flotilla.broker.coordinator.group.core.GroupSettings;
 import io.flotilla.broker.coordinator.group.core.GroupTopics;
+import io.flotilla.broker.coordinator.group.core.RecentTopics;
 import io.flotilla.broker.coordinator.group.core.assignor.Assignor;
 import io.flotilla.broker.coordinator.group.core.classic.ClassicResponse;
 import io.flotilla.broker.coordinator.group.core.request.FetchedOffset;
@@ -30,6 +31,9 @@ import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.replication.partition.request.TransactionClient;
 import io.flotilla.broker.storage.directory.SpaceUse;
+import io.flotilla.model.delta.MetadataChange;
+import io.flotilla.model.delta.MetadataDelta;
+import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
@@ -70,6 +74,9 @@ public final class GroupCoordinatorService implements Coordinator {
     /** Shared by the shards, because updating it for a new image compares all topics. Guarded by this. */
     private GroupTopics topics = GroupTopics.NONE;
 
+    /** Kept up to date even without a shard, for the groups that fail over here. Only the metadata thread writes it. */
+    private volatile RecentTopics recent = RecentTopics.NONE;
+
     /** @param assignors one or more with different names; the first is the default */
     public GroupCoordinatorService(
             CoordinatorRuntime.Ports ports,
@@ -92,9 +99,19 @@ public final class GroupCoordinatorService implements Coordinator {
                 TopicChanges::affectGroups);
     }
 
+    @Override
+    public void onChange(MetadataChange change) {
+        for (MetadataRecord record : change.delta().map(MetadataDelta::records).orElse(List.of())) {
+            if (record instanceof MetadataRecord.TopicCreated created) {
+                recent = recent.plus(created.id(), change.after().revision(), clock.wallMs());
+            }
+        }
+        runtime.onChange(change);
+    }
+
     /** Loops may pass images out of order. A shard then at worst looks for topic changes and finds none. */
     private synchronized GroupTopics topicsOf(MetadataImage image) {
-        topics = topics.next(image, clock.nanos());
+        topics = topics.next(image, recent);
         return topics;
     }
 

@@ -41,10 +41,10 @@ final class Group {
     private @Nullable SortedMap<TopicId, Integer> partitionCounts;
 
     /**
-     * The {@link GroupTopics#changes} since which it has had stored members: 0 if it was loaded with some, and
-     * Long.MAX_VALUE while it has none. Not persistent.
+     * The metadata revision since which it has had stored members: 0 if it was loaded with some, and Long.MAX_VALUE
+     * while it has none. Not persistent.
      */
-    private long runningSince = Long.MAX_VALUE;
+    private long runningSinceRevision = Long.MAX_VALUE;
 
     Group(String name) {
         this.name = name;
@@ -116,14 +116,14 @@ final class Group {
         return hasMembers() || (classic != null && classic.isActive());
     }
 
-    long runningSince() {
-        return runningSince;
+    long runningSinceRevision() {
+        return runningSinceRevision;
     }
 
-    void updateRunningSince(long topicChanges) {
+    void updateRunningSince(long revision) {
         boolean running = hasMembers()
                 || (storedGeneration != null && !storedGeneration.members().isEmpty());
-        runningSince = running ? Math.min(runningSince, topicChanges) : Long.MAX_VALUE;
+        runningSinceRevision = running ? Math.min(runningSinceRevision, revision) : Long.MAX_VALUE;
     }
 
     int memberCount() {

@@ -16,14 +16,11 @@ import io.flotilla.model.image.Replica;
 import io.flotilla.model.image.TopicImage;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,10 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GroupTopics {
     /** Used until the first metadata arrives. */
-    public static final GroupTopics NONE = new GroupTopics(MetadataImage.EMPTY, 0, List.of(), Map.of());
-
-    /** Twice the default interval at which Kafka's clients look for new topics that match a pattern. */
-    private static final long DISCOVERY_NANOS = TimeUnit.MINUTES.toNanos(10);
+    public static final GroupTopics NONE = new GroupTopics(MetadataImage.EMPTY, 0, List.of(), RecentTopics.NONE);
 
     private final MetadataImage image;
     private final long changes;
@@ -42,51 +36,20 @@ public final class GroupTopics {
     /** The topics that the last change deleted; computed once for all partitions of the coordinator. */
     private final List<TopicId> deleted;
 
-    /** The topics that were created after the first view, and at most DISCOVERY_NANOS before the last change. */
-    private final Map<TopicId, Creation> created;
+    private final RecentTopics recent;
 
-    private record Creation(long change, long nanos) {
-        boolean isRecent(long nowNanos) {
-            return nowNanos - nanos <= DISCOVERY_NANOS;
-        }
-    }
-
-    private GroupTopics(MetadataImage image, long changes, List<TopicId> deleted, Map<TopicId, Creation> created) {
-        this.created = created;
+    private GroupTopics(MetadataImage image, long changes, List<TopicId> deleted, RecentTopics recent) {
+        this.recent = recent;
         this.deleted = deleted;
         this.image = image;
         this.changes = changes;
     }
 
     /** The view of the next image. Takes time linear in the number of topics. */
-    public GroupTopics next(MetadataImage next, long nowNanos) {
+    public GroupTopics next(MetadataImage next, RecentTopics nextRecent) {
         return sameTopics(image, next)
-                ? new GroupTopics(next, changes, deleted, created)
-                : new GroupTopics(next, changes + 1, missingFrom(next), createdUntil(next, nowNanos));
-    }
-
-    private Map<TopicId, Creation> createdUntil(MetadataImage next, long nowNanos) {
-        Map<TopicId, Creation> recent = new HashMap<>();
-        for (TopicId id : next.topics().byId().keySet()) {
-            Creation creation = has(id) || image.revision() == MetadataImage.EMPTY.revision()
-                    ? created.get(id)
-                    : new Creation(changes + 1, nowNanos);
-            if (creation != null && creation.isRecent(nowNanos)) {
-                recent.put(id, creation);
-            }
-        }
-        return recent;
-    }
-
-    /** Increases with each view that is not the {@link #sameAs} the one before. */
-    long changes() {
-        return changes;
-    }
-
-    /** Whether the topic was created after that many changes, and a client's pattern may only now have found it. */
-    boolean wasJustCreated(TopicId id, long afterChanges, long nowNanos) {
-        Creation creation = created.get(id);
-        return creation != null && creation.change() > afterChanges && creation.isRecent(nowNanos);
+                ? new GroupTopics(next, changes, deleted, nextRecent)
+                : new GroupTopics(next, changes + 1, missingFrom(next), nextRecent);
     }
 
     /** Whether no topic was created, deleted, restored or given more partitions between this view and another. */
@@ -97,6 +60,14 @@ public final class GroupTopics {
     /** The cluster's feature level, which determines the record types that the coordinator may write. */
     int featureLevel() {
         return image.featureLevel();
+    }
+
+    long revision() {
+        return image.revision();
+    }
+
+    RecentTopics recent() {
+        return recent;
     }
 
     BrokersImage brokers() {

@@ -123,15 +123,16 @@ final class NewPartitionOffsets {
      */
     static void onConsumedTopicsChanged(
             Group group, GroupContext context, DecisionBuilder builder, @Nullable EventTime subscribedAt) {
-        group.updateRunningSince(context.topics().changes());
+        group.updateRunningSince(context.topics().revision());
         SortedMap<TopicId, Integer> stored = group.partitionCounts();
         SortedMap<TopicId, Integer> current = countsToStore(group, context);
         if (current != null) {
             SortedMap<TopicId, Integer> known = new TreeMap<>(current);
             if (subscribedAt != null) {
                 known.keySet()
-                        .removeIf(topic ->
-                                context.topics().wasJustCreated(topic, group.runningSince(), subscribedAt.nanos()));
+                        .removeIf(topic -> context.topics()
+                                .recent()
+                                .createdAfter(topic, group.runningSinceRevision(), subscribedAt.wallMs()));
             }
             known.putAll(stored == null ? Map.of() : stored);
             if (!known.equals(stored)) {

@@ -227,9 +227,12 @@ public final class ShareGroups {
                     request.hasEarliestOffset() && (request.getFromEarliest() || startsAtEarliest(group));
             long offset = fromEarliest ? request.getEarliestOffset() : request.getInitialOffset();
             TopicImage topic = image.topics().withId(id.topic()).orElseThrow();
-            boolean isNew = wasAddedLater(group, id) || members.awaited(group, topic);
-            head = newHead(group, id, isNew ? topic.initialOffset(id.partition()) : offset)
-                    .setFromEarliest(fromEarliest);
+            if (wasAddedLater(group, id)) {
+                offset = 0;
+            } else if (members.awaited(group, topic)) {
+                offset = Math.min(offset, Math.max(topic.initialOffset(id.partition()), request.getEarliestOffset()));
+            }
+            head = newHead(group, id, offset).setFromEarliest(fromEarliest);
         }
         store.writeHead(group, id, head.setLeaderEpoch(request.getLeaderEpoch()));
         return accept(

@@ -34,7 +34,7 @@ public record ShareMember(
     /** Heap estimates, besides the characters of strings. */
     private static final int MEMBER_BYTES = 512;
 
-    private static final int TOPIC_BYTES = 96;
+    private static final int TOPIC_BYTES = 136;
 
     /** All partitions of a topic. */
     public record AssignedTopic(String name, TopicId id, int partitionCount) {}

@@ -161,7 +161,7 @@ public final class ShareMembers {
         Set<TopicId> preexisting = existing.stream()
                 .filter(topic -> !topic.isRestoring() && (old == null || !old.awaited(topic)))
                 .map(TopicImage::id)
-                .collect(Collectors.toUnmodifiableSet());
+                .collect(Collectors.toCollection(TreeSet::new));
         List<ShareMember.AssignedTopic> assigned = existing.stream()
                 .filter(topic -> mayDescribe.test(topic.name()))
                 .map(topic -> new ShareMember.AssignedTopic(

@@ -24,12 +24,12 @@ import org.pcollections.TreePMap;
 final class ClusterTopics {
     private MetadataImage image = MetadataImage.EMPTY.withFeatureLevel(FeatureRange.CURRENT.max());
     private GroupTopics view = GroupTopics.NONE;
+    private RecentTopics recent = RecentTopics.NONE;
     private int idsGiven;
+    private final LongSupplier nowMs;
 
-    private final LongSupplier nowNanos;
-
-    ClusterTopics(LongSupplier nowNanos) {
-        this.nowNanos = nowNanos;
+    ClusterTopics(LongSupplier nowMs) {
+        this.nowMs = nowMs;
     }
 
     GroupTopics view() {
@@ -38,7 +38,9 @@ final class ClusterTopics {
 
     ClusterTopics create(String name, int partitions) {
         idsGiven++;
-        return put(TopicImage.empty(name, new TopicId(new UUID(7, idsGiven))), partitions);
+        var id = new TopicId(new UUID(7, idsGiven));
+        recent = recent.plus(id, image.revision() + 1, nowMs.getAsLong());
+        return put(TopicImage.empty(name, id), partitions);
     }
 
     ClusterTopics extend(String name, int partitions) {
@@ -115,7 +117,7 @@ final class ClusterTopics {
 
     private ClusterTopics become(MetadataImage next) {
         image = next.withRevision(image.revision() + 1);
-        view = view.next(image, nowNanos.getAsLong());
+        view = view.next(image, recent);
         return this;
     }
 }

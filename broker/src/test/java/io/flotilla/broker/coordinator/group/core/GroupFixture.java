@@ -37,7 +37,7 @@ import java.util.concurrent.TimeUnit;
 final class GroupFixture {
     static final String GROUP = "readers";
 
-    final ClusterTopics topics = new ClusterTopics(() -> now().nanos());
+    final ClusterTopics topics = new ClusterTopics(() -> now().wallMs());
     final List<CoordinatorRecord> log = new ArrayList<>();
     /** The last assignment sent on each connection. */
     final Map<Long, Assignment> assignments = new TreeMap<>();

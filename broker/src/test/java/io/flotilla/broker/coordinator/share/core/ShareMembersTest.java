@@ -86,11 +86,23 @@ class ShareMembersTest {
         assertThat(startOfALogThatEndsAt9()).isEqualTo(9);
     }
 
+    @Test
+    void newTopicDoesNotStartBelowItsLogStartOffset() {
+        groups.topicsChanged(ShareFixture.image(2).withTopics(TopicsImage.EMPTY));
+        heartbeat("a", 0, JOBS);
+        groups.topicsChanged(ShareFixture.image(2));
+
+        assertThat(startOf(LoadShareState.newBuilder().setEarliestOffset(3).setInitialOffset(9)))
+                .isEqualTo(3);
+    }
+
     private long startOfALogThatEndsAt9() {
-        var request = LoadShareState.newBuilder()
-                .setPartition(ShareGroups.message(ShareFixture.PARTITION))
-                .setInitialOffset(9)
-                .build();
+        return startOf(LoadShareState.newBuilder().setInitialOffset(9));
+    }
+
+    private long startOf(LoadShareState.Builder load) {
+        var request =
+                load.setPartition(ShareGroups.message(ShareFixture.PARTITION)).build();
         return groups.load(GROUP, request).value().getHead().getProgress().getNextOffset();
     }
 
