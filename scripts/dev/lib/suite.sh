@@ -183,12 +183,12 @@ run_suite() {
   if $long; then include_only_long_classes; fi
   list_classes=$ci
   : >"$timings"
+  [ -z "$results" ] || trap 'finish_items "$commit" || true; exit 130' INT TERM
   # Not in tools_lane, because the tests of model need it early in the build.
   command -v sqlite3 >/dev/null || (ensure_debian_packages sqlite3) || say "could not install sqlite3"
   if $checks; then together build_lane tools_lane; else step "build and tests" maven_tests verify; fi
   # The other steps could run on the jars of an earlier build, and their results would be recorded for this commit.
   $held || [ -z "$results" ] || die "the build or a static check failed; see $log"
-  [ -z "$results" ] || trap 'finish_items "$commit" || true; exit 130' INT TERM
   # Not beside idle_lane: a low priority does not yield to containers, which are in another cgroup.
   if $ci; then step "container tests" run_container_tests; fi
   together tests_lane idle_lane
