@@ -28,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The life of one cluster, which the last release creates. Each operation also meets what the earlier ones left. */
 @Tag("process")
-@Tag("ci")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClusterOperationsTest {
     /** The config keys whose default has changed since that release. Each needs a step in the changelog. */
