@@ -89,17 +89,18 @@ build_and_test_modules() {
   return $status
 }
 
-# These two stop at the test phase, which leaves the jars alone: the simulator may be running from them.
+# Stops at the test phase, which leaves the jars alone: the simulator may be running from them. In that phase a module depends on the
+# others' folders instead of their jars, for which the incremental compiler would compile everything again.
+test_built_classes() { maven_tests -DskipTests -Dtest.distribution.phase=test -Dmaven.compiler.useIncrementalCompilation=false "$@" test; }
+
 run_container_tests() {
   local scenarios
   scenarios=$(selected_items | sed -n 's/^scenario //p' | paste -sd, -)
   [ -n "$scenarios" ] || say "$scenario_class" >>target/passed-classes.txt
-  maven_tests -pl chaos-tests -am -Pcontainers -DskipTests -Dtest.distribution.phase=test -Dflotilla.chaos.scenarios="$scenarios" test
+  test_built_classes -pl chaos-tests -am -Pcontainers -Dflotilla.chaos.scenarios="$scenarios"
 }
 
-run_other_tests() {
-  maven_tests -DskipTests -Dtest.distribution.phase=test -DskipSystemTests=false -DskipProcessTests="$fast" test
-}
+run_other_tests() { test_built_classes -DskipSystemTests=false -DskipProcessTests="$fast"; }
 
 # simulate SEEDS OFFSET: that many plain seeds, and a quarter as many of each feature. Each commit has its own.
 simulate() {
