@@ -190,6 +190,8 @@ run_suite() {
   if $checks; then together build_lane tools_lane; else step "build and tests" maven_tests verify; fi
   # The other steps could run on the jars of an earlier build, and their results would be recorded for this commit.
   $held || [ -z "$results" ] || die "the build or a static check failed; see $log"
+  # Without this list, no long scenario would count as missing.
+  ! $all || scripts/flotilla chaos list >/dev/null || die "the build cannot list the chaos scenarios; see $log"
   # Not beside idle_lane: a low priority does not yield to containers, which are in another cgroup.
   if $ci; then step "container tests" run_container_tests; fi
   together tests_lane idle_lane
